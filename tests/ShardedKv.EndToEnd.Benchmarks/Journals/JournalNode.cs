@@ -10,12 +10,13 @@ namespace ShardedKv.EndToEnd.Benchmarks.Journals;
 internal static class JournalNode
 {
     public const string Command = "journal-node";
+    public const string SystemName = "journals";
     public const int Nodes = 3;
 
     /// <param name="node">From 1.</param>
     public static async Task<IHost> StartAsync(int node, string folder, int firstPort, string hocon)
     {
-        var host = new HostBuilder().ConfigureServices(services => services.AddAkka("journals", akka => akka
+        var host = new HostBuilder().ConfigureServices(services => services.AddAkka(SystemName, akka => akka
             .AddHocon(
                 $$"""
                 akka {

@@ -10,11 +10,17 @@ namespace ShardedKv.EndToEnd.Benchmarks.Journals;
 internal static class SqlPlugin
 {
     private const string Journal = "akka.persistence.journal.sql";
+    private const string Snapshots = "akka.persistence.snapshot-store.sql";
     private const string Queries = "akka.persistence.query.journal.sql";
+
+    /// <summary>Makes it the plugin of actors that name none.</summary>
+    public const string AsDefault =
+        $"akka.persistence {{ journal.plugin = {Journal}, snapshot-store.plugin = {Snapshots} }}";
 
     /// <summary>Its queries poll every 10 ms instead of every second. The other settings are its defaults.</summary>
     public static string Hocon(string connection) => $$"""
         {{Journal}} { connection-string = "{{connection}}", provider-name = PostgreSQL, auto-initialize = true }
+        {{Snapshots}} { connection-string = "{{connection}}", provider-name = PostgreSQL, auto-initialize = true }
         {{Queries}} {
           connection-string = "{{connection}}", provider-name = PostgreSQL, write-plugin = "{{Journal}}"
           refresh-interval = 10ms
@@ -23,12 +29,16 @@ internal static class SqlPlugin
 
         """;
 
-    public static JournalWorkloads WorkloadsIn(ActorSystem system)
+    public static JournalWorkloads WorkloadsIn(ActorSystem system) => new(system, Journal, AddTo(system));
+
+    /// <returns>Gives the plugin's queries.</returns>
+    public static Func<IEventsByTagQuery> AddTo(ActorSystem system)
     {
         var extension = TypeOf("SqlPersistence");
         var defaults = extension.GetField("DefaultConfiguration")?.GetValue(null) ?? extension.GetProperty("DefaultConfiguration")!.GetValue(null);
         system.Settings.InjectTopLevelFallback((Config)defaults!);
-        return new(system, Journal, () => (IEventsByTagQuery)PersistenceQuery.Get(system).ReadJournalFor(TypeOf("Query.SqlReadJournal"), Queries));
+        return () => (IEventsByTagQuery)PersistenceQuery.Get(system)
+            .ReadJournalFor(TypeOf("Query.SqlReadJournal"), Queries);
     }
 
     private static Type TypeOf(string name) => Type.GetType($"Akka.Persistence.Sql.{name}, Akka.Persistence.Sql", throwOnError: true)!;

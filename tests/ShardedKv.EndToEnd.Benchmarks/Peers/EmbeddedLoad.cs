@@ -33,8 +33,13 @@ internal static class EmbeddedLoad
     {
         ["one-node", var folder] => RunOneNodeAsync(folder),
         ["member", var node, var folder, var port] => RunMemberAsync(Number(node), folder, Number(port)),
+        ["sharded-member", var node, var folder, var port] =>
+            RunMemberAsync(Number(node), folder, Number(port), isSharded: true),
+        ["bare-member", var node, var folder, var port] => RunBareMemberAsync(Number(node), folder, Number(port)),
         ["client", .. var addresses] => RunClientAsync(addresses),
-        ["postgresql", var standbys] => WithPostgresAsync(Number(standbys), RunSqlJournalAsync),
+        ["postgresql", var standbys] => WithPostgresAsync(Number(standbys), server => RunSqlJournalAsync(server)),
+        ["sharded-postgresql"] => WithPostgresAsync(standbys: 2, RunShardedSqlAsync),
+        ["sql-member", var node, var port, var server] => RunSqlJournalAsync(server, (Number(node), Number(port))),
         ["documents"] => WithPostgresAsync(standbys: 2, RunSqlDocumentsAsync),
         ["marten", var program] => WithPostgresAsync(standbys: 2, server => RunMartenAsync(program, server)),
         _ => throw new ArgumentException($"There is no load '{string.Join(' ', arguments)}'.", nameof(arguments)),
@@ -52,11 +57,28 @@ internal static class EmbeddedLoad
         await host.StopAsync();
     }
 
-    private static async Task RunMemberAsync(int node, string folder, int port)
+    private static async Task RunMemberAsync(int node, string folder, int port, bool isSharded = false)
     {
-        var host = await JournalNode.StartAsync(node, folder, port, "");
-        await ServeAsync(host.Services.GetRequiredService<ActorSystem>());
+        var host = await JournalNode.StartAsync(node, folder, port, isSharded ? EntityRegion.Hocon(node, port) : "");
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        await (isSharded ? EntityRegion.StartAsync(system) : Task.CompletedTask);
+        await ServeAsync(system);
         Environment.Exit(0);
+    }
+
+    private static async Task RunBareMemberAsync(int node, string folder, int port)
+    {
+        var file = Path.Combine(Directory.CreateDirectory(folder).FullName, $"n{node}");
+        if (node > 1)
+        {
+            BareJournal.Follow(file, port + node - 1);
+            await LoadOrders.ServeAsync(_ => throw new InvalidOperationException("A follower takes no orders."));
+            return;
+        }
+
+        await BareJournal.LeadAsync(file, Enumerable.Range(port + 1, JournalNode.Nodes - 1));
+        using var system = ActorSystem.Create(JournalNode.SystemName, $"akka.loglevel = WARNING\n{BareJournal.Hocon}");
+        await ServeEntitiesAsync(new EntityLoad(system, () => throw new NotSupportedException()));
     }
 
     private static async Task RunClientAsync(string[] addresses)
@@ -86,20 +108,38 @@ internal static class EmbeddedLoad
         await marten.WaitForExitAsync();
     }
 
-    private static async Task RunSqlJournalAsync(string server)
+    /// <summary>The other two members are children, so their costs count as this process's.</summary>
+    private static async Task RunShardedSqlAsync(string server)
     {
-        var settings = SqlPlugin.Hocon(server) + "\nakka.loglevel = WARNING";
-        using var system = ActorSystem.Create("load", settings);
-        var journal = SqlPlugin.WorkloadsIn(system);
-        await LoadOrders.ServeAsync(order => PersistAsync(journal, order));
+        var port = FreePorts.Blocks(JournalNode.Nodes).Remote;
+        var others = Task.WhenAll(Enumerable.Range(2, JournalNode.Nodes - 1)
+            .Select(node => Build.Current.StartAsync(["sql-member", $"{node}", $"{port}", server])));
+        await RunSqlJournalAsync(server, (1, port));
+        Array.ForEach(await others, other => other.Kill());
     }
+
+    /// <param name="member">Null for an application without Akka.Cluster.</param>
+    private static async Task RunSqlJournalAsync(string server, (int Node, int FirstPort)? member = null)
+    {
+        // Three members must share the server's 100 connections.
+        var settings = member is var (node, port)
+            ? $"{SqlPlugin.Hocon($"{server};Maximum Pool Size=30")}\n{EntityRegion.Hocon(node, port)}"
+            : SqlPlugin.Hocon($"{server};Maximum Pool Size=90");
+        var system = ActorSystem.Create(
+            JournalNode.SystemName, $"{settings}\n{SqlPlugin.AsDefault}\nakka.loglevel = WARNING");
+        var queries = SqlPlugin.AddTo(system);
+        await (member is null ? Task.CompletedTask : EntityRegion.StartAsync(system));
+        await ServeEntitiesAsync(new EntityLoad(system, queries));
+    }
+
+    private static Task ServeEntitiesAsync(EntityLoad entities) =>
+        LoadOrders.ServeAsync(order => entities.RunAsync(order.Operation.Split('-', 2)[1], order));
 
     private static async Task ServeAsync(ActorSystem system)
     {
         var node = ShardedKvExtension.Get(system);
         var (store, region) = (node.Store, node.Region);
-        var journal = new JournalWorkloads(
-            system, ShardedKvPersistence.JournalPluginId, () => ShardedKvPersistence.Get(system).ReadJournal);
+        var entities = new EntityLoad(system, () => ShardedKvPersistence.Get(system).ReadJournal);
         if (await store.AskAsync(new Put(Keys[0], Value), StartTimeMax) is not Done and var reply)
         {
             throw new InvalidOperationException($"The first put was answered with {reply}.");
@@ -108,7 +148,7 @@ internal static class EmbeddedLoad
         await LoadOrders.ServeAsync(order => order.Operation.Split('-', 3) switch
         {
             ["fill"] => LoadOrders.FillAsync(key => store.AskAsync(new Put(Keys[key], Value)), reply => reply is Done),
-            ["persist"] => PersistAsync(journal, order),
+            ["entities", .. var step] => entities.RunAsync(string.Join('-', step), order),
             ["ask", var operation] => RequestAsync(order, operation, request => region.Ask<KvReply>(request)),
             ["request", var operation] => RequestAsync(order, operation, request => store.AskAsync(request)),
             ["queue", var step, var prefix] => new QueueLoad(store, prefix).RunAsync(step, order),
@@ -173,11 +213,5 @@ internal static class EmbeddedLoad
     {
         var balances = await Task.WhenAll(Enumerable.Range(0, Accounts).Select(at => store.GetAsync<int>(Account(at))));
         return new LoadResult(Accounts, 0, 0, Errors: Math.Abs(balances.Sum()));
-    }
-
-    private static async Task<LoadResult> PersistAsync(JournalWorkloads journal, LoadOrder order)
-    {
-        var figures = await journal.PersistAsync(order.Callers, order.Time);
-        return new LoadResult(figures.Milliseconds.Length, figures.EventsPerSecond, figures.Percentile(99), 0);
     }
 }

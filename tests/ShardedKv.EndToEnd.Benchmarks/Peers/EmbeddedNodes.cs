@@ -7,12 +7,17 @@ internal sealed class EmbeddedNodes(LoadProcess[] nodes) : IDisposable
 {
     public LoadProcess First => nodes[0];
 
+    public static Task<EmbeddedNodes> StartAsync(
+        Build build, string folder, params (string Name, string Value)[] variables) =>
+        StartAsync(build, folder, "member", variables);
+
+    /// <param name="load">The application of <see cref="EmbeddedLoad"/>.</param>
     public static async Task<EmbeddedNodes> StartAsync(
-        Build build, string folder, params (string Name, string Value)[] variables)
+        Build build, string folder, string load, params (string Name, string Value)[] variables)
     {
         var port = FreePorts.Blocks(JournalNode.Nodes).Remote;
         Task<LoadProcess>[] starts = [.. Enumerable.Range(1, JournalNode.Nodes)
-            .Select(node => build.StartAsync(["member", $"{node}", folder, $"{port}"], variables))];
+            .Select(node => build.StartAsync([load, $"{node}", folder, $"{port}"], variables))];
         try
         {
             return new EmbeddedNodes(await Task.WhenAll(starts));

@@ -14,9 +14,6 @@ internal sealed class EmbeddedParts(PeersOptions options, TestFolder folder, Rou
         ("typed-get", Goal.TypedGet), ("ask-get", Goal.AskGet), ("request-get", "AskAsync get at one embedded node"),
     ];
 
-    private static readonly (string Part, string Name, int Standbys)[] Databases =
-        [("persist-single", Goal.Postgres, 0), ("persist-standbys", Goal.PostgresWithStandbys, 2)];
-
     public async Task RunOneNodeAsync()
     {
         using Started<LoadProcess> ours = [], kahuna = [];
@@ -44,7 +41,6 @@ internal sealed class EmbeddedParts(PeersOptions options, TestFolder folder, Rou
         await ours.AddEachAsync(
             options.Builds, build => EmbeddedNodes.StartAsync(build, folder.Sub($"three-nodes-{build.Name}")));
         await options.RunIfAnyAsync(() => CompareWithEtcdAsync(ours), "cluster");
-        await options.RunIfAnyAsync(() => CompareWithPostgresAsync(ours), "persist");
         await options.RunIfAnyAsync(() => MeasureTransfersAsync(ours), "transfers");
     }
 
@@ -87,20 +83,6 @@ internal sealed class EmbeddedParts(PeersOptions options, TestFolder folder, Rou
             options.Clients ?? [256],
             [new("PutAsync at three embedded nodes", ours.As((name, nodes) => nodes.As(name, "typed-put")))],
             etcd.As((name, servers) => servers.As(name, BenchOperation.Put)));
-    }
-
-    private async Task CompareWithPostgresAsync(Started<EmbeddedNodes> ours)
-    {
-        using Started<LoadProcess> databases = [];
-        foreach (var (_, name, standbys) in Databases.Where(one => options.HasPeers && options.HasAny(one.Part)))
-        {
-            await databases.AddAsync(name, () => Build.Current.StartAsync(["postgresql", $"{standbys}"]));
-        }
-
-        await rounds.MeasureAsync(
-            options.Clients ?? [1, 100, 400],
-            [new(Goal.Persist, ours.As((name, nodes) => nodes.As(name, "persist")))],
-            databases.As((name, database) => database.As(name, "persist")));
     }
 
     private async Task MeasureTransfersAsync(Started<EmbeddedNodes> ours)

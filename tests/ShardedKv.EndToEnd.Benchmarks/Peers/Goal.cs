@@ -17,19 +17,22 @@ internal sealed record Goal(double RatioMin, int? AllocatedMax = null)
     /// <returns>Null if the row has no goal.</returns>
     public static Goal? Of(Row row) => !row.IsWithPeer ? null : (row.Workload, row.Callers, row.Other!.Store) switch
     {
-        (HttpPut, 1 or 64 or 256, _) => new(1.5),
+        (HttpPut, 1, _) => new(1.5),
+        (HttpPut, 64 or 256, _) => new(2),
         (SlowPut, 1, _) => new(1.1),
         (SlowPut, 64 or 256, _) => new(1.5),
         (TypedPut, 256, _) => new(4, AllocatedMax: 2_000),
         (TypedGet, 256, _) => new(1, AllocatedMax: 500),
         (AskPut, 256, _) => new(4),
         (AskGet, 256, _) => new(0.4),
-        (Persist, 100 or 400, Postgres) => new(1.5),
-        (Persist, 1, PostgresWithStandbys) => new(1),
-        (Persist, 100 or 400, PostgresWithStandbys) => new(2),
+        (Persist, 32 or 256, Postgres) => new(1.5),
         (var workload, var callers, PostgresWithStandbys) when CollectionsPart.Callers.Contains(callers) =>
             CollectionsPart.Workloads.Where(one => workload.StartsWith(one.Name, StringComparison.Ordinal))
-                .Select(one => new Goal(one.Goals[Array.IndexOf(CollectionsPart.Callers, callers)])).FirstOrDefault(),
+                .Select(one => one.Goals)
+                .Concat(EntitiesPart.Workloads.Where(one => workload == one.Name).Select(one => one.Goals))
+                .FirstOrDefault() is { } goals
+                ? new(goals[Array.IndexOf(CollectionsPart.Callers, callers)])
+                : null,
         _ => null,
     };
 

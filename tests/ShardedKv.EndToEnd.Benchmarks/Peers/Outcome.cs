@@ -1,7 +1,7 @@
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>One contender's load in one round, and what it cost.</summary>
-internal sealed record Sample(LoadResult Load, double Microseconds, long Allocated, long Written);
+internal sealed record Sample(LoadResult Load, ProcessCosts Before, ProcessCosts After, long Written, long Sends);
 
 /// <summary>One contender's rounds. Figures are medians, and costs are for one request.</summary>
 internal sealed record Outcome(string Store, List<Sample> Samples)
@@ -12,13 +12,18 @@ internal sealed record Outcome(string Store, List<Sample> Samples)
 
     public double SlowestMilliseconds => Samples.Max(sample => sample.Load.SlowestMilliseconds);
 
-    public double Microseconds => PerRequest(sample => sample.Microseconds);
+    public double Microseconds => PerRequest(sample => sample.After.Microseconds - sample.Before.Microseconds);
 
-    public double Allocated => PerRequest(sample => sample.Allocated);
+    public double Allocated => Count(steps => steps.Allocated);
+
+    public double Sends => PerRequest(sample => sample.Sends);
 
     public double Written => PerRequest(sample => sample.Written);
 
     public long Errors => Samples.Sum(sample => sample.Load.Errors);
+
+    public double Count(Func<StepCounts, long> steps) =>
+        PerRequest(sample => steps(sample.After.Steps) - steps(sample.Before.Steps));
 
     /// <summary>This rate over the other's, for each round.</summary>
     public IEnumerable<double> RatiosTo(Outcome other) =>

@@ -15,12 +15,15 @@ internal sealed class PeersComparison(PeersOptions options, TestFolder folder, T
         await TryAsync(servers.RunAsync, "http", "listing", "transactions", "client");
         await TryAsync(servers.RunWithSlowSyncsAsync, "slow-sync");
         await TryAsync(embedded.RunOneNodeAsync, "typed", "ask", "request");
-        await TryAsync(embedded.RunThreeNodesAsync, "cluster", "persist", "transfers");
+        await TryAsync(embedded.RunThreeNodesAsync, "cluster", "transfers");
+        await TryAsync(() => EntitiesPart.RunAsync(options, folder, rounds), "persist", "entities", "sizes");
+        await TryAsync(() => EntitiesPart.RunShardedAsync(options, folder, rounds), "sharded");
         await TryAsync(() => embedded.RunQueueAsync("in one shard", "{queue}/"), "queue-one-shard");
         await TryAsync(() => embedded.RunQueueAsync("in all shards", "queue/"), "queue-spread");
         await TryAsync(() => RoundTripsPart.RunAsync(options, folder, rounds), "round-trips");
         await TryAsync(() => CollectionsPart.RunAsync(options, folder, rounds), "collections");
-        string[] lines = [.. PeersTable.Of(rounds.Rows), .. PeersTable.Of(rounds.Findings)];
+        string[] lines =
+            [.. PeersTable.Of(rounds.Rows), .. PeersTable.StepsOf(rounds.Rows), .. PeersTable.Of(rounds.Findings)];
         await output.WriteLineAsync(string.Join('\n', lines));
         if (options.Chart is { } chart)
         {

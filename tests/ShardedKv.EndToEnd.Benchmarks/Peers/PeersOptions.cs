@@ -9,15 +9,17 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
               [--values 10000,1000000] [--kahuna PROGRAM] [--marten PROGRAM] [--chart FILE.svg]
         Runs the store beside etcd, Kahuna, PostgreSQL and Marten, warm and in turn, and prints results and goals.
           Parts:  http-put http-get listing transactions client-put client-get slow-sync typed-put typed-get ask-put
-                  ask-get cluster persist-single persist-standbys transfers queue-one-shard queue-spread round-trips
+                  ask-get cluster persist-single persist-standbys persist-bare entities-new entities-wake
+                  entities-snapshot entities-followed sharded transfers queue-one-shard queue-spread round-trips
                   Without a name it runs all of those. These run only if named: request-put request-get start idle
                   collections-put collections-find collections-range collections-get collections-transfer
+                  sizes-events sizes-snapshots sizes-wake sizes-many
                   A first word such as http chooses all parts that begin with it. embedded chooses typed and ask, and
                   goals chooses the parts that have a goal.
           --clients  Replaces the numbers of callers, except in listing, transfers, queue and round-trips.
           --before   Also runs an earlier build: a copy of this program's folder with that build's libraries and skv.
           --peers    With no, it leaves the other stores out.
-          --values   The sizes of the collections, from 1000.
+          --values   The sizes of the collections, from 1000. The largest is also the number of entities in sizes-many.
           --marten   The program of ShardedKv.Marten.Benchmarks, which the peer of collections needs.
           --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
@@ -26,13 +28,15 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
     private static readonly string[] DefaultParts =
     [
         "http-put", "http-get", "listing", "transactions", "client-put", "client-get", "slow-sync", "typed-put",
-        "typed-get", "ask-put", "ask-get", "cluster", "persist-single", "persist-standbys", "transfers",
+        "typed-get", "ask-put", "ask-get", "cluster", "persist-single", "persist-standbys", "persist-bare",
+        "entities-new", "entities-wake", "entities-snapshot", "entities-followed", "sharded", "transfers",
         "queue-one-shard", "queue-spread", "round-trips",
     ];
 
     private static readonly string[] AllParts =
     [
-        .. DefaultParts, "request-put", "request-get", "start", "idle",
+        .. DefaultParts, "request-put", "request-get", "start", "idle", "sizes-events", "sizes-snapshots",
+        "sizes-wake", "sizes-many",
         .. CollectionsPart.Workloads.Select(workload => $"collections-{workload.Step}"),
     ];
 
@@ -87,8 +91,8 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
         "embedded" => [.. PartsOf("typed"), .. PartsOf("ask")],
         "goals" =>
         [
-            "http-put", "listing", "slow-sync", .. PartsOf("embedded"), .. PartsOf("persist"), "transfers",
-            "round-trips",
+            "http-put", "listing", "slow-sync", .. PartsOf("embedded"), .. PartsOf("persist"), "entities-new",
+            "entities-wake", "entities-snapshot", "transfers", "round-trips",
         ],
         _ => [.. AllParts.Where(part => part == name || part.Split('-')[0] == name)],
     };

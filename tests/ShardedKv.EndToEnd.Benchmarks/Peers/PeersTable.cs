@@ -3,6 +3,9 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <summary>The results as tables in Markdown.</summary>
 internal static class PeersTable
 {
+    /// <summary>With fewer syncs for a request, only the store's own upkeep has written.</summary>
+    private const double SyncsMin = 0.005;
+
     public static IEnumerable<string> Of(List<Row> rows) => rows.Count == 0 ? [] :
     [
         "Each pair of figures is ours / the other's. The ratio is the median of the rounds, with their range.",
@@ -16,6 +19,32 @@ internal static class PeersTable
 
     public static IEnumerable<string> Of(List<Finding> findings) => findings.Count == 0 ? [] :
         [.. Head("Measurement", "Now", "Goal", "Met", "Before", "etcd"), .. findings.Select(LineOf), ""];
+
+    /// <summary>Has a line for each store that counts its syncs, and each workload in which it has synced.</summary>
+    public static IEnumerable<string> StepsOf(List<Row> rows)
+    {
+        string[] lines =
+        [
+            .. from row in rows
+               from one in new[] { row.Ours, row.Other }.OfType<Outcome>()
+               where one.Count(steps => steps.Syncs) >= SyncsMin
+               select Line(
+                   row.Workload, $"{row.Callers}", one.Store, Short(one.Count(steps => steps.Entries)),
+                   Short(one.Count(steps => steps.Syncs)), Short(one.Sends), Short(one.Count(steps => steps.Switches)),
+                   Short(one.Count(steps => steps.RowsRead)), Short(one.Count(steps => steps.RowsWritten)),
+                   $"{one.Allocated:n0}"),
+        ];
+        return lines.Length == 0 ? [] :
+        [
+            "The steps of one request, in all three servers together.",
+            "",
+            .. Head(
+                "Workload", "Callers", "Store", "Entries applied", "Syncs", "Sends", "Thread switches", "Rows read",
+                "Rows written", "Allocated, B"),
+            .. lines.Distinct(),
+            "",
+        ];
+    }
 
     public static string LineOf(Row row)
     {

@@ -3,15 +3,15 @@ using System.Globalization;
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>What some processes and their descendants have used since they started, as Linux counts it.</summary>
-/// <param name="Allocated">Bytes, on the heaps of .NET and Go.</param>
+/// <param name="Steps">Of a program in Go, only the allocated bytes are known.</param>
 /// <param name="Resident">Bytes of memory, now.</param>
-internal readonly record struct ProcessCosts(double Microseconds, long Allocated, long Resident)
+internal readonly record struct ProcessCosts(double Microseconds, StepCounts Steps, long Resident)
 {
     /// <summary>Linux reports processor time in hundredths of a second.</summary>
     private const double MicrosecondsPerTick = 10_000;
 
     public static ProcessCosts operator +(ProcessCosts one, ProcessCosts other) => new(
-        one.Microseconds + other.Microseconds, one.Allocated + other.Allocated, one.Resident + other.Resident);
+        one.Microseconds + other.Microseconds, one.Steps + other.Steps, one.Resident + other.Resident);
 
     /// <summary>The part of <see cref="Resident"/> that is mapped program files, which processes share.</summary>
     public static long MappedBytes(int process) => 1024 * Number(File.ReadLines($"/proc/{process}/status")
@@ -29,7 +29,7 @@ internal readonly record struct ProcessCosts(double Microseconds, long Allocated
         // The fields follow the program's name, which can contain spaces. The times include children that have ended.
         var fields = File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1].Split(' ');
         return new ProcessCosts(
-            fields[11..15].Sum(Number) * MicrosecondsPerTick, StartupHook.AllocatedBy(process),
+            fields[11..15].Sum(Number) * MicrosecondsPerTick, StartupHook.CountsOf(process),
             Number(fields[21]) * Environment.SystemPageSize);
     }
 

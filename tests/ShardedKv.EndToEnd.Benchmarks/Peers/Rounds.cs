@@ -15,11 +15,14 @@ internal sealed record Workload(string Name, Contender[] Builds);
 
 /// <summary>Warms contenders up, and then measures them in turn. Copies of it share the results.</summary>
 /// <param name="Time">Of one contender in one round.</param>
-/// <param name="WarmUp">Of one contender. It takes longer while the rate still rises.</param>
+/// <param name="WarmUp">Of one contender. It takes longer while the rate still rises, or much is compiled.</param>
 internal sealed record Rounds(int Count, TimeSpan Time, TimeSpan WarmUp, TextWriter Progress)
 {
     private static readonly TimeSpan WindowMax = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan WarmUpMax = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WarmUpMax = TimeSpan.FromSeconds(240);
+
+    /// <summary>The share of the time that all processes of a warm contender together spend compiling.</summary>
+    private const double CompilingMax = 0.05;
 
     /// <summary>Connections are opened, and threads woken, before a measurement.</summary>
     private static readonly TimeSpan LeadIn = TimeSpan.FromMilliseconds(300);
@@ -70,13 +73,17 @@ internal sealed record Rounds(int Count, TimeSpan Time, TimeSpan WarmUp, TextWri
 
     private async Task WarmUpAsync(string workload, Contender contender, int callers)
     {
-        // A process that is still compiling can be steadily slow for a while, so there is a least time as well.
         var least = contender.IsCompiledAhead ? WarmUp / 3 : WarmUp;
         var window = WarmUp < WindowMax ? WarmUp : WindowMax;
         List<double> rates = [];
-        while (rates.Count * window < least || (IsRising(rates) && rates.Count * window < WarmUpMax))
+        List<TimeSpan> compiling = [];
+        while (rates.Count * window < least
+            || ((IsRising(rates)
+                    || (compiling is [.., var then, _, _, var now] && now - then > 3 * window * CompilingMax))
+                && rates.Count * window < WarmUpMax))
         {
             rates.Add((await contender.RunAsync(callers, window)).PerSecond);
+            compiling.Add((await contender.CostsAsync()).Steps.Compiling);
         }
 
         var shown = string.Join(' ', rates.Select(rate => $"{rate:0}"));
@@ -100,11 +107,10 @@ internal sealed record Rounds(int Count, TimeSpan Time, TimeSpan WarmUp, TextWri
     private async Task<Sample> SampleAsync(Contender contender, int callers)
     {
         await contender.RunAsync(callers, LeadIn);
-        var (before, written) = (await contender.CostsAsync(), DiskWrites.BytesSoFar());
+        var before = await contender.CostsAsync();
+        var (written, sends) = (DiskWrites.BytesSoFar(), StepCounts.SendsSoFar());
         var load = await contender.RunAsync(callers, Time);
-        var after = await contender.CostsAsync();
-        return new Sample(
-            load, after.Microseconds - before.Microseconds, after.Allocated - before.Allocated,
-            DiskWrites.BytesSoFar() - written);
+        (written, sends) = (DiskWrites.BytesSoFar() - written, StepCounts.SendsSoFar() - sends);
+        return new Sample(load, before, await contender.CostsAsync(), written, sends);
     }
 }

@@ -65,7 +65,7 @@ internal sealed class Servers(LoadedStore store, bool hasSlowSyncs) : IDisposabl
         var costs = hasSlowSyncs
             ? store.ProcessIds.Select(ProcessCosts.OfChildren).Aggregate((one, other) => one + other)
             : ProcessCosts.Of(store.ProcessIds);
-        return IsEtcd ? costs with { Allocated = await AllocatedByEtcdAsync() } : costs;
+        return IsEtcd ? costs with { Steps = new() { Allocated = await AllocatedByEtcdAsync() } } : costs;
     }
 
     /// <summary>A single client's puts cannot share a sync, so each must meet one that is held back.</summary>

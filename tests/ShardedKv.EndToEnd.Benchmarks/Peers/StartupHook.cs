@@ -1,6 +1,8 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <summary>Lets a benchmark ask any .NET process how much it has allocated. The runtime calls this type by its name if
+/// <summary>Lets a benchmark ask any .NET process what it has done. The runtime calls this type by its name if
 /// <c>DOTNET_STARTUP_HOOKS</c> names this assembly.</summary>
 #pragma warning disable CA1050 // The runtime looks for it outside all namespaces.
 internal static class StartupHook
@@ -9,7 +11,7 @@ internal static class StartupHook
     public static void Initialize() => new Thread(Answer) { IsBackground = true }.Start();
 
     /// <returns>Zero for a process without this hook.</returns>
-    public static long AllocatedBy(int process)
+    public static StepCounts CountsOf(int process)
     {
         using var socket = NewSocket();
         try
@@ -18,11 +20,13 @@ internal static class StartupHook
         }
         catch (SocketException)
         {
-            return 0;
+            return default;
         }
 
-        using var reader = new BinaryReader(new NetworkStream(socket));
-        return reader.ReadInt64();
+        var counts = default(StepCounts);
+        using var stream = new NetworkStream(socket);
+        stream.ReadExactly(MemoryMarshal.AsBytes(new Span<StepCounts>(ref counts)));
+        return counts;
     }
 
     private static void Answer()
@@ -33,7 +37,7 @@ internal static class StartupHook
         while (true)
         {
             using var asker = listener.Accept();
-            asker.Send(BitConverter.GetBytes(GC.GetTotalAllocatedBytes(precise: true)));
+            asker.Send(MemoryMarshal.AsBytes([StepCounts.OfThisProcess()]));
         }
     }
 
