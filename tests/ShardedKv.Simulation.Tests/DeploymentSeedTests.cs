@@ -34,6 +34,11 @@ public sealed class DeploymentSeedTests
     public void The_level_rises_beside_a_replaced_node_of_the_old_release() =>
         Assert.Null(SeedRun.Run(900896914011, null, WorldKind.Deployments).Violation);
 
+    [Trait("Category", "Long")]
+    [Theory, InlineData(27012652), InlineData(27013097)]
+    public void A_restarted_leader_of_the_meta_group_brings_no_dropped_replica_back(ulong seed) =>
+        Assert.Null(SeedRun.Run(seed, null, WorldKind.Deployments).Violation);
+
     [Theory, InlineData(811809537182), InlineData(811809537271)]
     public void A_drain_does_not_wait_for_a_new_replica_whose_node_has_died(ulong seed) =>
         Assert.Null(SeedRun.Run(seed, null, WorldKind.Deployments).Violation);

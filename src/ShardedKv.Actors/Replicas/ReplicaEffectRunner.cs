@@ -49,7 +49,7 @@ internal sealed class ReplicaEffectRunner(
                 replica.FoundLocked(locked.Caller);
                 return true;
             case AppliedUpTo applied:
-                replica.Applied(applied.Index, opened.Store.Shards?.HandOffs);
+                replica.Applied(applied.Index, opened.Store.Shards?.HandOffs, opened.Store.Meta);
                 return true;
             case LeaseValues values:
                 if (replica.CheckLeaseOrRetry(values.Reads))

@@ -63,6 +63,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly Queue<DriverEffect> effects = [];
     private HandOffView? shards;
     private MetaState? cluster;
+    private long appliedVersion;
     private ReadPermit? permit;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
@@ -370,8 +371,10 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
     /// <param name="view">The state of the group's shards after the newest applied entry, or null for the meta
     /// group.</param>
-    public void Applied(LogIndex index, HandOffView? view)
+    /// <param name="meta">In the meta group, the state after the newest applied entry.</param>
+    public void Applied(LogIndex index, HandOffView? view, MetaState? meta = null)
     {
+        appliedVersion = meta?.Version ?? 0;
         driver.AppliedUpTo(index);
         locked.Applied(index, now);
         latency.Applied(index, now);
@@ -524,7 +527,11 @@ internal sealed class GroupReplica<TOrigin>
 
     private void ReconcileMembers(ReplicaStatus status)
     {
-        if (shards is null || GroupRecovery.MayApply(shards.Recovery, cluster))
+        // After a restart, the meta group's leader passes through old states again. Their placements would bring back
+        // replicas that its own log has dropped, and whose files are being deleted.
+        var isReplaying = group == MetaState.MetaGroup
+            && (status.Applied < status.MembershipIndex || cluster?.Version < appliedVersion);
+        if (!isReplaying && (shards is null || GroupRecovery.MayApply(shards.Recovery, cluster)))
         {
             members.Reconcile(status, now);
         }

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.HandOff;
-using ShardedKv.Engine.Drivers;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
@@ -71,7 +72,8 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
         if (context.Node.Lives())
         {
             reads.TellWatches();
-            context.Replica.Applied(apply.Entry.Index, context.Shards?.HandOffs);
+            context.Replica.Applied(
+                apply.Entry.Index, context.Shards?.HandOffs, (context.AnyMachine as MetaGroupMachine)?.State);
         }
     }
 
