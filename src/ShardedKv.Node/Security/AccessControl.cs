@@ -72,10 +72,11 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
 
     /// <summary>Applies the rate limit to a request for a lock, whose kind is known only once its body is read.
     /// </summary>
+    /// <param name="isRenewal">Whether it renews or releases a lock that the caller may use.</param>
     /// <exception cref="RefusalException">The caller is over its limit.</exception>
-    public void CountForLock(Caller caller, KvRequest request)
+    public void CountForLock(Caller caller, bool isRenewal)
     {
-        if (Count(caller, request.Type.Has(RequestTraits.Urgent) ? _renewalRates : _rates) is { } limited)
+        if (Count(caller, isRenewal ? _renewalRates : _rates) is { } limited)
         {
             throw new RefusalException(limited);
         }

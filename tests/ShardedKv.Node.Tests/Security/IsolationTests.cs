@@ -205,6 +205,7 @@ public sealed class IsolationTests(SecuredNodes nodes)
         Assert.Equal(200, await StatusAsync("acquire", "greed"));
         await nodes.AdministerAsync("users/change", new { name = "greedy", rateLimit = 1 });
         await SecuredNodes.UntilAsync(async () => await StatusAsync("acquire", "greed/more") == 429);
+        await SecuredNodes.UntilAsync(async () => await StatusAsync("renew", "forbidden") == 429);
 
         Assert.Equal(200, await StatusAsync("renew", "greed"));
         await SecuredNodes.UntilAsync(async () => await StatusAsync("renew", "greed") == 429);

@@ -16,14 +16,14 @@ internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Call
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
+        // An upload or a watch makes many requests, and the caller's rights can change between them.
+        var now = access.Refresh(caller);
         if (IsUncounted)
         {
             IsUncounted = false;
-            access.CountForLock(caller, request);
+            access.CountForLock(caller, request.Type.Has(RequestTraits.Urgent) && Uncovered(now, request) is null);
         }
 
-        // An upload or a watch makes many requests, and the caller's rights can change between them.
-        var now = access.Refresh(caller);
         if (request.Turn is { Use: TurnUse.Claim } turn
             && now.Rights.Missing(Touch.OfKey(request.Key, Access.Write)) != KeyRights.None)
         {
