@@ -96,6 +96,10 @@ internal static class RestoreRefusals
             : $"Restore into a new cluster, or use {backup.Stored.Names.Overwrite} to replace the keys that are in the "
                 + "backup.");
 
+    public static BackupException Abandoned() => Refused(
+        "an abandoned restore has left a part of this backup in the cluster, and the application may have acted on it",
+        AtStart);
+
     public static BackupException OtherEvents(string journal) => Refused(
         $"the cluster's Akka.Persistence journal '{journal}' has other events or partitions than the backup's, and a "
         + "restore would mix the two",

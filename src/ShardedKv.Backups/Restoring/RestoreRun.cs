@@ -120,8 +120,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         CancellationToken cancellation)
     {
         var isOfApplication = backup.Survey.IsOfApplication;
-        var isAllThere =
-            headers.Sum(header => header.Restored?.Id == id ? header.Restored.Rows : 0) >= backup.Survey.Rows;
+        var isAllThere = RowsOf(id) >= backup.Survey.Rows;
         var holds = target.HeldFor is not null
             || (isOfApplication && target.FeatureLevel >= FeatureLevels.HeldRestores && !isAllThere);
         var written = WrittenOf(headers, holds ? null : id);
@@ -131,6 +130,14 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         }
 
         var contents = await _target.ContentsAsync(backup, written, overwrite, cancellation).ConfigureAwait(false);
+        var isInUse = overwrite ? contents.UsedJournal is not null : contents.ShardWithData is not null;
+        var earlier = OrderOf(backup, overwrite: false, headers).Id;
+        if (isInUse && holds && target.HeldFor is null && RowsOf(earlier) is > 0 and var rows
+            && rows < backup.Survey.Rows)
+        {
+            throw RestoreRefusals.Abandoned();
+        }
+
         RestoreRefusals.CheckContents(backup, contents, overwrite);
         holds &= contents.UsedJournal is null || target.HeldFor is not null;
         if (!holds && isOfApplication)
@@ -143,6 +150,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             NeedsAllEvents = contents is { UsedJournal: not null, RecoveredJournal: not null }
                 && target.FeatureLevel >= FeatureLevels.HeldRestores,
         };
+
+        long RowsOf(RestoreId one) => headers.Sum(header => header.Restored?.Id == one ? header.Restored.Rows : 0);
     }
 
     /// <summary>Checks that the backup can be mixed with what the cluster has.</summary>
