@@ -55,8 +55,10 @@ internal sealed class BackupDirectory(string path)
             ? directory
             : throw new BackupException(
                 BackupFailure.Damaged,
-                $"{directory.Path} has no {BackupManifest.FileName} and no restore points: "
-                + "it is not a backup, or the backup was interrupted.");
+                Directory.Exists(directory.Path)
+                    ? $"{directory.Path} has no {BackupManifest.FileName} and no restore points: "
+                        + "it is not a backup, or the backup was interrupted."
+                    : $"there is no directory {directory.Path}, so it is not a backup.");
     }
 
     /// <summary>Makes sure that no other backup writes here, by creating the file that will become the manifest.

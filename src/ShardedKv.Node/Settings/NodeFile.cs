@@ -24,7 +24,8 @@ internal static class NodeFile
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new NodeSettingsException($"The file {file} cannot be read: {failure.Message}", failure);
+            var reason = Directory.Exists(file) ? "It is a directory. Name a settings file in it." : failure.Message;
+            throw new NodeSettingsException($"The file {file} cannot be read: {reason}", failure);
         }
 
         return Parse(text, file, overrides);
