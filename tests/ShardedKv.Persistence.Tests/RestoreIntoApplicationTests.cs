@@ -57,6 +57,16 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     }
 
     [Fact]
+    public async Task A_backup_of_entities_has_a_format_that_the_last_release_refuses()
+    {
+        await BackUpSourceAsync();
+
+        var manifest = await File.ReadAllTextAsync(Path.Combine(Backup, "backup.json"));
+
+        Assert.Contains("\"format\": 3,", manifest, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_actor_that_starts_during_the_restore_waits_beyond_its_timeout_and_has_its_events()
     {
         await BackUpSourceAsync();

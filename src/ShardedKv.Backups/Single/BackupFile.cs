@@ -17,6 +17,10 @@ internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLocalEntries { get; init; }
 
+    /// <summary>Whether the backup needs <see cref="BackupManifest.FormatWithLives"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLives { get; init; }
+
     /// <summary>A pattern that also matches the files of a backup that was interrupted.</summary>
     public const string AnyName = "shard-*.skvb*";
 
@@ -33,6 +37,7 @@ internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows,
         {
             Keys = export.Check.Keys,
             HasLocalEntries = export.Check.HasLocalEntries,
+            HasLives = export.Check.HasLives,
         };
     }
 }

@@ -20,6 +20,9 @@ internal sealed record BackupManifest(
     /// damaged; see <see cref="Engine.Backups.BackupSum.With"/>.</summary>
     public const int FormatWithLocalIndexes = 2;
 
+    /// <inheritdoc cref="FormatWithLocalIndexes"/>
+    public const int FormatWithLives = 3;
+
     /// <summary>The longest manifest: of a cluster with as many shards as one can have.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
@@ -52,7 +55,9 @@ internal sealed record BackupManifest(
     /// <summary>JSON whose last member is the SHA-256 of every byte before it.</summary>
     public byte[] Write()
     {
-        var whole = Shards.Any(file => file.HasLocalEntries) ? this with { Format = FormatWithLocalIndexes } : this;
+        var whole = Shards.Any(file => file.HasLives) ? this with { Format = FormatWithLives }
+            : Shards.Any(file => file.HasLocalEntries) ? this with { Format = FormatWithLocalIndexes }
+            : this;
         var body = JsonSerializer.Serialize(whole, BackupManifestContext.Default.BackupManifest)[..^"\n}".Length];
         return Encoding.UTF8.GetBytes(body + SealOf(Encoding.UTF8.GetBytes(body)));
     }
@@ -69,7 +74,7 @@ internal sealed record BackupManifest(
         try
         {
             var manifest = JsonSerializer.Deserialize(bytes, BackupManifestContext.Default.BackupManifest)!;
-            return manifest.Format is FormatNow or FormatWithLocalIndexes
+            return manifest.Format is >= FormatNow and <= FormatWithLives
                 ? manifest
                 : throw new BackupException(
                     BackupFailure.Refused, $"{file} has format {manifest.Format}, which needs a newer program.");

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
@@ -33,6 +34,9 @@ internal sealed class ExportCheck
 
     /// <summary>Whether one of the rows so far is a collection's value with local index entries.</summary>
     internal bool HasLocalEntries { get; private set; }
+
+    /// <summary>Whether one of the rows so far is an entity's head with a life.</summary>
+    internal bool HasLives { get; private set; }
 
     /// <param name="bytes">One whole block. The returned rows are slices of it.</param>
     /// <returns>The block's rows, which are empty for a header or a trailer.</returns>
@@ -96,6 +100,7 @@ internal sealed class ExportCheck
             Sum = Sum.With(row);
             Keys += ObjectKeys.KeyCountOf(row.Key);
             HasLocalEntries = HasLocalEntries || row.HasLocalEntries;
+            HasLives = HasLives || EntityHead.HasLife(row.Key.Span, row.Value.Span);
             before = key;
         }
 
