@@ -64,6 +64,20 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         var manifest = await File.ReadAllTextAsync(Path.Combine(Backup, "backup.json"));
 
         Assert.Contains("\"format\": 3,", manifest, StringComparison.Ordinal);
+        await StoredFolder.PackIfAskedAsync("SKV_APPLICATION_FIXTURE", Backup);
+    }
+
+    /// <remarks>The test above writes such a file if SKV_APPLICATION_FIXTURE has its path.</remarks>
+    [Theory, InlineData("f4a8eb9")]
+    public async Task A_stored_backup_of_an_application_is_restored_and_goes_on(string commit)
+    {
+        var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Applications", $"{commit}.tar.gz");
+        await StoredFolder.UnpackAsync(file, Directory.CreateDirectory(Backup).FullName);
+        var copy = await OpenAsync(delivers: false);
+
+        await copy.Node.Operator.RestoreAsync(FromBackup);
+
+        await GoesOnAsync(copy);
     }
 
     [Fact]
