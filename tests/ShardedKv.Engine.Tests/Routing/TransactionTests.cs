@@ -209,6 +209,25 @@ public sealed class TransactionTests
         Assert.Equal(expected, string.Join(' ', Texts(_bench.Do(new Transaction([], [new Get(Keys[0]), new Get(Keys[1])], [])))));
     }
 
+    /// <summary>A commit can arrive for three lifetimes of a session, which is an hour.</summary>
+    [Theory, InlineData(181, true), InlineData(250, false)]
+    public void An_abort_is_remembered_for_as_long_as_a_commit_can_arrive(int minutes, bool isRemembered)
+    {
+        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Ask("one", new Transaction([], [new Increment(Keys[0]), new Increment(Keys[1])], []));
+
+        for (var minute = 0; minute < minutes; minute++)
+        {
+            while (_bench.Step())
+            {
+            }
+
+            _bench.Pass(60_000);
+        }
+
+        Assert.Equal(isRemembered, _bench.Group.Machine.FirstUnfinished is not null);
+    }
+
     /// <summary>The shard that has given its part up still answers the first step as before, for an hour.</summary>
     [Fact]
     public void One_that_was_given_up_and_is_sent_again_at_the_end_of_its_hour_is_done_whole()
