@@ -20,6 +20,16 @@ internal static class PartOptions
     /// <summary>More than this gains no speed, whatever the budget.</summary>
     private const long AutoMemtableBytesMax = 256L << 20;
 
+    private const long AutoTableBytes = 8L << 20;
+
+    /// <summary>RocksDB rewrites its whole first level after a fixed number of flushes. With tables of this size, those
+    /// flushes are about as large as that level.</summary>
+    private const long AutoRocksDbTableBytesMax = 32L << 20;
+
+    /// <summary>So many full tables fit into a node's limit: one to write and one to flush, for four busy groups.
+    /// </summary>
+    private const int TablesOfNode = 8;
+
     /// <summary>A read from the cache takes half as long as one from the operating system's page cache. Still, a
     /// process without a memory limit shares its machine, and should not take gigabytes of it unasked.</summary>
     private const long AutoCacheBytesMax = 1L << 30;
@@ -78,7 +88,10 @@ internal static class PartOptions
     /// <summary>With one memory for all replicas: they share these options.</summary>
     public static OrderedStoreOptions Store(SettingsReader read, MemoryPlan plan)
     {
-        var tableBytes = read.Bytes("store.memtable-bytes-max", 64 * 1024, 1L << 32);
+        long? given = read.Text("store.memtable-bytes-max") == "auto"
+            ? null
+            : read.Bytes("store.memtable-bytes-max", 64 * 1024, 1L << 32);
+        var tableBytes = given ?? AutoTableBytes;
         var nodeBytes = read.Text("store.node-memtable-bytes-max") == "auto"
             ? Math.Max(tableBytes, Math.Min(plan.Memtables, AutoMemtableBytesMax))
             : read.Bytes("store.node-memtable-bytes-max", 64 * 1024, 1L << 40);
@@ -95,6 +108,8 @@ internal static class PartOptions
         return new OrderedStoreOptions
         {
             MemtableBytesMax = tableBytes,
+            RocksDbMemtableBytesMax =
+                given ?? Math.Clamp(nodeBytes / TablesOfNode, tableBytes, AutoRocksDbTableBytesMax),
             MemtableAgeMax = age ?? AutoMemtableAge,
             RocksDbMemtableAgeMax = age ?? AutoRocksDbMemtableAge,
             LongSnapshotWalBytesMax = read.Bytes("store.long-snapshot-wal-bytes-max", 1 << 20, 1L << 40),

@@ -50,6 +50,10 @@ internal sealed class FlushRules(OrderedStoreOptions options)
     public bool KeepsOldest(StoreState state) =>
         state.Oldest.Bytes >= Math.Max(options.MemtableBytesMax, 2 * state.Oldest.RunBytes) && !state.Active.IsEmpty;
 
-    private bool IsFull(StoreState state) =>
-        state.Active.Bytes - state.Active.RunBytes + (state.Active.RunBytes / BulkFactor) >= options.MemtableBytesMax;
+    private bool IsFull(StoreState state)
+    {
+        var (runBytes, bytesMax) = (state.Active.RunBytes, options.MemtableBytesMax);
+        var writesMax = state.View.Engine == StoreEngine.RocksDb ? options.RocksDbMemtableBytesMax ?? bytesMax : bytesMax;
+        return ((double)(state.Active.Bytes - runBytes) / writesMax) + ((double)runBytes / BulkFactor / bytesMax) >= 1;
+    }
 }

@@ -6,8 +6,7 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>Bounds of one replica's store. It holds up to <see cref="FrozenMax"/> + 2 tables of
 /// <see cref="MemtableBytesMax"/> in memory, and one batch: the frozen tables, the active one, and the one that was
-/// flushed last. While a restore or a moving shard fills a RocksDB store, the tables can be four times as large.
-/// </summary>
+/// flushed last. The tables of a RocksDB store can be four times as large.</summary>
 internal sealed record OrderedStoreOptions
 {
     /// <summary>The active memtable is frozen and flushed at this size, overhead included; when no other waits, also at an eighth of it in values of 16 KiB and more.
@@ -52,6 +51,9 @@ internal sealed record OrderedStoreOptions
     /// <summary>The engine for a store that is created now. An existing store is opened with the one that wrote it.
     /// </summary>
     internal Func<StoreEngine> Engine { get; init; } = () => StoreEngine.Sqlite;
+
+    /// <summary>Replaces <see cref="MemtableBytesMax"/> for the ordinary writes of RocksDB stores.</summary>
+    internal long? RocksDbMemtableBytesMax { get; init; }
 
     /// <summary>Replaces <see cref="MemtableAgeMax"/> for RocksDB stores, except while a flush would free disk space.
     /// </summary>
