@@ -258,17 +258,13 @@ internal sealed class Memtable
         var height = HeightByChance();
         var added = MemtableEntry.Create(arena, key, height);
         added.Push(sequence, value);
-        if (height == 1 && recent.PredecessorOf(key, arena) is { } before)
-        {
-            // The levels' predecessors stay as they are. They only have to be below the next key.
-            added.InsertAfter(before, 0);
-        }
-        else
+
+        // After that shortcut the levels' predecessors stay as they are. They only have to be below the next key.
+        if (!recent.TryLink(added, height, arena))
         {
             Link(added, height, predecessors);
         }
 
-        recent.Add(added);
         Index(((long)hash << 32) | added.Address);
         Bytes += IndexBytesPerKey;
         Count++;

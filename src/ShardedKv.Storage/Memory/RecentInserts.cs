@@ -2,39 +2,64 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Storage.Memory;
 
-/// <summary>Remembers a memtable's newest entry for each of many key prefixes. Events, outboxes and change histories
-/// end in a rising number, so their next key belongs right behind it, and needs no search of the skip list.</summary>
+/// <summary>Remembers a memtable's newest entries for each of many key prefixes. Events, outboxes and change histories
+/// end in a rising number, so their next key belongs right behind those, and needs no search of the skip list.
+/// </summary>
 internal sealed class RecentInserts
 {
+    /// <summary>The levels of the skip list that it knows. One entry in 64 is higher.</summary>
+    public const int Levels = 3;
+
     private const int Slots = 2048;
 
     /// <summary>A table with fewer entries is searched quickly, and an idle replica should not hold much.</summary>
     private const int EntriesMin = 256;
 
+    // For each slot, the newest entry on each level.
     private uint[]? newest;
     private int entries;
 
-    /// <returns>The entry that the key belongs right behind, or null if that is not known.</returns>
-    public MemtableEntry? PredecessorOf(ReadOnlySpan<byte> key, MemtableArena arena) =>
-        Among(sizeof(long), key, arena) ?? Among(2 * sizeof(long), key, arena);
-
-    public void Add(MemtableEntry entry)
+    /// <summary>Links an entry into the skip list if its predecessors are known, and remembers it in any case.</summary>
+    /// <returns>False if the caller has to link it.</returns>
+    public bool TryLink(MemtableEntry added, int height, MemtableArena arena)
     {
-        if (++entries >= EntriesMin)
+        if (++entries < EntriesMin)
         {
-            newest ??= new uint[Slots];
-            var key = entry.Key;
-            newest[SlotOf(key, sizeof(long))] = newest[SlotOf(key, 2 * sizeof(long))] = entry.Address;
+            return false;
         }
+
+        var key = added.Key;
+        Span<uint> one = SlotOf(key, sizeof(long)), other = SlotOf(key, 2 * sizeof(long));
+        var known = height > Levels ? []
+            : ArePredecessors(one[..height], key, arena) ? one[..height]
+            : ArePredecessors(other[..height], key, arena) ? other[..height]
+            : [];
+        for (var level = 0; level < known.Length; level++)
+        {
+            added.InsertAfter(new MemtableEntry(arena, known[level]), level);
+        }
+
+        one[..Math.Min(height, Levels)].Fill(added.Address);
+        other[..Math.Min(height, Levels)].Fill(added.Address);
+        return !known.IsEmpty;
     }
 
-    private static int SlotOf(ReadOnlySpan<byte> key, int numberBytes) =>
-        (int)((RoutingKey.Of(key[..Math.Max(0, key.Length - numberBytes)]).Value + (uint)numberBytes) % Slots);
+    private static bool ArePredecessors(Span<uint> addresses, ReadOnlySpan<byte> key, MemtableArena arena)
+    {
+        for (var level = 0; level < addresses.Length; level++)
+        {
+            var entry = new MemtableEntry(arena, addresses[level]);
+            if (entry.Address == MemtableArena.None || entry.Key.SequenceCompareTo(key) >= 0
+                || (entry.Next(level) is { } next && next.Key.SequenceCompareTo(key) < 0))
+            {
+                return false;
+            }
+        }
 
-    private MemtableEntry? Among(int numberBytes, ReadOnlySpan<byte> key, MemtableArena arena) =>
-        newest?[SlotOf(key, numberBytes)] is { } address and not MemtableArena.None
-        && new MemtableEntry(arena, address) is var entry && entry.Key.SequenceCompareTo(key) < 0
-        && (entry.Next() is not { } next || next.Key.SequenceCompareTo(key) > 0)
-            ? entry
-            : null;
+        return true;
+    }
+
+    private Span<uint> SlotOf(ReadOnlySpan<byte> key, int numberBytes) => (newest ??= new uint[Slots * Levels]).AsSpan(
+        Levels * (int)((RoutingKey.Of(key[..Math.Max(0, key.Length - numberBytes)]).Value + (uint)numberBytes) % Slots),
+        Levels);
 }

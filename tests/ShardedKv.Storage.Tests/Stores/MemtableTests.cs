@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
@@ -42,6 +43,26 @@ public sealed class MemtableTests
 
         Assert.True(MemoryMarshal.TryGetArray(Read([1]), out var held));
         Assert.Equal(length, held.Array!.Length);
+    }
+
+    [Fact]
+    public void Rising_keys_of_many_series_are_found_on_every_level_among_other_keys()
+    {
+        var (random, written) = (new Random(2), new SortedSet<byte[]>(StoreKeyComparer.Instance));
+        for (var number = 0; number < 20_000; number++)
+        {
+            // One number in ten falls back among the earlier ones of its series.
+            var key = Encoding.UTF8.GetBytes($"series-{random.Next(30):00}/{(number % 10 == 0 ? random.Next(number) : number):00000000}");
+            Put(key, default);
+            written.Add(key);
+        }
+
+        uint[]? path = null;
+        foreach (var (key, below) in written.Reverse().Zip(written.Reverse().Skip(1)))
+        {
+            Assert.True(table.Seek(key)!.Value.Key.SequenceEqual(key));
+            Assert.True(table.SeekBelow(key, ref path)!.Value.Key.SequenceEqual(below));
+        }
     }
 
     private void Put(byte[] key, ReadOnlyMemory<byte> value)
