@@ -150,6 +150,9 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_readoptions_set_read_tier(nint options, int tier);
 
     [LibraryImport(Name)]
+    public static partial void rocksdb_readoptions_set_max_skippable_internal_keys(nint options, ulong keys);
+
+    [LibraryImport(Name)]
     public static partial void rocksdb_readoptions_set_iterate_lower_bound(nint options, byte* key, nuint length);
 
     [LibraryImport(Name)]
@@ -186,6 +189,9 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Name)]
     public static partial void rocksdb_iter_destroy(nint iterator);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_iter_seek(nint iterator, ReadOnlySpan<byte> key, nuint length);
 
     [LibraryImport(Name)]
     public static partial void rocksdb_iter_seek_to_first(nint iterator);

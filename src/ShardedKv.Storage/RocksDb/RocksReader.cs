@@ -11,6 +11,7 @@ internal sealed unsafe class RocksReader : IDisposable
 {
     private const int PageBytesMax = 256 * 1024;
     private const int StackKeyBytesMax = 512;
+    private const int SkippedForGapMax = 256;
 
     // A page of so many rows belongs to a long scan, whose blocks would push those of single reads out of the cache.
     private const int UncachedRowsMin = 256;
@@ -109,6 +110,33 @@ internal sealed unsafe class RocksReader : IDisposable
                     found(some[place], value);
                 }
             }
+        }
+    }
+
+    /// <summary>Returns the key of the first row from <paramref name="key"/> on, or the end of all keys.</summary>
+    /// <returns>The given key if many deletions are in the way, or after a failure, which a lookup then meets too.
+    /// </returns>
+    public byte[] FirstFrom(byte[] key)
+    {
+        using var call = database.EnterToRead();
+        var (options, stored, error) = (snapshot.CreateOptions(), RocksRows.Key(KeySpace.Rows, key), nint.Zero);
+        rocksdb_readoptions_set_fill_cache(options, 0);
+        rocksdb_readoptions_set_max_skippable_internal_keys(options, SkippedForGapMax);
+        var iterator = rocksdb_create_iterator(call.Handle, options);
+        try
+        {
+            rocksdb_iter_seek(iterator, stored, (nuint)stored.Length);
+            rocksdb_iter_get_error(iterator, ref error);
+            var found = rocksdb_iter_valid(iterator) != 0
+                ? new ReadOnlySpan<byte>(rocksdb_iter_key(iterator, out var length), (int)length)
+                : [];
+            return error != 0 ? key : found is [(byte)KeySpace.Rows, .. var first] ? [.. first] : StoreKeys.End;
+        }
+        finally
+        {
+            rocksdb_free(error);
+            rocksdb_iter_destroy(iterator);
+            rocksdb_readoptions_destroy(options);
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class RocksBase : IStoreBase
     private readonly Reclaimer reclaimer;
     private RocksState state;
     private EmptyRanges empty = new(KeyRanges.None);
+    private KnownGaps gaps = new(KeyRanges.None);
     private Action? askToTidy;
 
     // The table whose files are written and not ingested yet.
@@ -67,7 +68,7 @@ internal sealed class RocksBase : IStoreBase
 
     public long WalBytes => 0;
 
-    public BaseView OpenView() => new RocksView(database, state, fail, empty, Skipped);
+    public BaseView OpenView() => new RocksView(database, state, fail, empty, gaps, Skipped);
 
     public void Write(Memtable table, MemtableQueue queue)
     {
@@ -81,8 +82,9 @@ internal sealed class RocksBase : IStoreBase
             options.Probe?.Invoke(FlushStep.Written);
             FitFirstLevel(call.Connection, queue.SavesSpace);
             var stillEmpty = empty.After(table, range => StoredBytes(range) > 0);
+            var gapsLeft = gaps.After(table);
             database.Ingest(FlushFiles.Left(Path));
-            (state, empty) = (written.Value.State, stillEmpty);
+            (state, empty, gaps) = (written.Value.State, stillEmpty, gapsLeft);
             reclaimer.Waste = written.Value.Add(reclaimer.Waste);
             reclaimer.Flushed();
             written = null;

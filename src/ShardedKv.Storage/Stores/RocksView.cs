@@ -13,7 +13,8 @@ namespace ShardedKv.Storage.Stores;
 /// <param name="skipped">Told how many deletions each page has stepped over.</param>
 #pragma warning disable CA1001 // The last user ends it.
 internal sealed class RocksView(
-    RocksDatabase database, RocksState state, Action<StoreException> failed, EmptyRanges empty, Action<long> skipped)
+    RocksDatabase database, RocksState state, Action<StoreException> failed, EmptyRanges empty, KnownGaps gaps,
+    Action<long> skipped)
     : BaseView(StoreEngine.RocksDb, state.Applied, KeyRanges.None)
 #pragma warning restore CA1001
 {
@@ -67,21 +68,22 @@ internal sealed class RocksView(
 
     public override void GetEach(List<byte[]> keys, RowFound found)
     {
-        if (keys.Count < KeysTogetherMin)
-        {
-            base.GetEach(keys, found);
-            return;
-        }
-
         try
         {
-            reader.GetEach(CollectionsMarshal.AsSpan(keys), found);
+            gaps.Sift(keys, reader.FirstFrom);
+            if (keys.Count >= KeysTogetherMin)
+            {
+                reader.GetEach(CollectionsMarshal.AsSpan(keys), found);
+                return;
+            }
         }
         catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
         {
             failed(failure);
             throw;
         }
+
+        base.GetEach(keys, found);
     }
 
     public override bool ReadPage(
