@@ -7,11 +7,12 @@ namespace ShardedKv.Persistence.Writes;
 /// process nearly idle never waits, and none waits for a partition that is slow or far away.</remarks>
 internal static class RoundPace
 {
-    /// <summary>Nothing waits for a request that takes longer, nor for the next one to its partition.</summary>
-    public static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(20);
+    /// <summary>Nothing waits for a request that takes longer, nor for the next one to its partition. A large
+    /// round that meets a garbage collection must not count as slow, or the actors drift apart after each.</summary>
+    public static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(50);
 
     /// <summary>From so many writes on, a round's own costs are small.</summary>
-    private const int WorthARound = 128;
+    private const int WorthARound = 256;
 
     private const int FewUnanswered = 2;
     private const int WaitingPerUnanswered = 4;

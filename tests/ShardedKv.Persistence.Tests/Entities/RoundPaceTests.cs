@@ -16,5 +16,5 @@ public sealed class RoundPaceTests
     }
 
     [Fact]
-    public void Many_writes_never_wait() => Assert.True(RoundPace.IsDue(waiting: 128, unanswered: 10_000));
+    public void Many_writes_never_wait() => Assert.True(RoundPace.IsDue(waiting: 256, unanswered: 10_000));
 }
