@@ -1,5 +1,7 @@
+using System.Buffers;
 using Google.Protobuf;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Entities;
 using ShardedKv.Persistence.Formats;
 
@@ -25,29 +27,23 @@ internal sealed class IndexUpdate(IndexKeys keys, IndexState state)
     public void Add(int partition, OutboxItem item)
     {
         state.Positions[partition] = item.Revision;
-        foreach (var announced in item.Row.Pointers)
+        foreach (var pointer in OutboxRow.Parser.ParseFrom(item.Encoded.Span).Pointers)
         {
-            if (announced.IsNewId)
+            if (pointer.IsNewId)
             {
-                Append(keys.Ids, new RowPointer { PersistenceId = announced.PersistenceId, LastOffset = ++state.Ids });
+                Append(keys.Ids, new RowPointer { PersistenceId = pointer.PersistenceId, LastOffset = ++state.Ids });
             }
 
-            if (announced.Count == 0)
+            if (pointer.Count == 0)
             {
                 continue;
             }
 
-            var pointer = new RowPointer
-            {
-                PersistenceId = announced.PersistenceId,
-                LastSequenceNr = announced.LastSequenceNr,
-                Count = announced.Count,
-                Stamp = announced.Stamp,
-                Bytes = announced.Bytes,
-                LastOffset = state.LastOffset += announced.Count,
-            };
+            string[] tags = [.. pointer.Tags];
+            pointer.Tags.Clear();
+            (pointer.IsNewId, pointer.LastOffset) = (false, state.LastOffset += pointer.Count);
             Append(keys.AllEvents, pointer);
-            foreach (var tag in announced.Tags)
+            foreach (var tag in tags)
             {
                 Append(keys.Tagged(tag), pointer);
             }
@@ -56,29 +52,33 @@ internal sealed class IndexUpdate(IndexKeys keys, IndexState state)
 
     /// <summary>The last one writes the state.</summary>
     public IEnumerable<KvRequest> Operations() => _pages
-        .Select(page => new Put(page.List[page.Content.Pointers[^1].LastOffset], page.Content.ToByteArray()))
+        .Select(page => new Put(page.List[page.LastOffset], page.Content.WrittenMemory))
         .Append(new Put(keys.State, state.ToByteArray()));
 
     private void Append(NumberedKeys list, RowPointer pointer)
     {
-        if (!_open.TryGetValue(list, out var page) || page.Bytes >= PageBytesMax)
+        if (!_open.TryGetValue(list, out var page) || page.Content.WrittenCount >= PageBytesMax)
         {
             _pages.Add(_open[list] = page = new Page(list));
             _bytes += list.Prefix.Span.Length;
         }
 
-        var bytes = pointer.CalculateSize() + 3;
-        page.Content.Pointers.Add(pointer);
-        page.Bytes += bytes;
-        _bytes += bytes;
+        var size = pointer.CalculateSize();
+        var writer = new WireWriter(page.Content.GetSpan(WireWriter.SizeOfMessage(size)));
+        writer.Message(IndexPage.PointersFieldNumber, size);
+        pointer.WriteTo(writer.Take(size));
+        page.Content.Advance(writer.Written);
+        page.LastOffset = pointer.LastOffset;
+        _bytes += writer.Written;
     }
 
     private sealed class Page(NumberedKeys list)
     {
         public NumberedKeys List => list;
 
-        public IndexPage Content { get; } = new();
+        /// <summary>An <see cref="IndexPage"/>.</summary>
+        public ArrayBufferWriter<byte> Content { get; } = new();
 
-        public int Bytes { get; set; }
+        public long LastOffset { get; set; }
     }
 }

@@ -114,8 +114,8 @@ internal sealed class IndexWriter
         {
             if (_outboxes[partition].First is { } first)
             {
-                isDue |= first.Revision <= seen[partition] || first.Row.Stamp <= began;
-                (oldest, oldestStamp) = first.Row.Stamp < oldestStamp ? (partition, first.Row.Stamp) : (oldest, oldestStamp);
+                isDue |= first.Revision <= seen[partition] || first.Stamp <= began;
+                (oldest, oldestStamp) = first.Stamp < oldestStamp ? (partition, first.Stamp) : (oldest, oldestStamp);
             }
         }
 

@@ -1,13 +1,28 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Index;
 
+/// <summary>An outbox row that waits for the index. It stays encoded, because a few objects for each waiting event would
+/// be a third of the garbage collector's work.</summary>
+/// <param name="Encoded">An <see cref="OutboxRow"/>.</param>
 /// <param name="Key">Null if the row was reconstructed, and is not stored.</param>
-internal sealed record OutboxItem(long Revision, OutboxRow Row, Key? Key);
+internal sealed record OutboxItem(long Revision, ReadOnlyMemory<byte> Encoded, Key? Key)
+{
+    public OutboxItem(long revision, OutboxRow reconstructed)
+        : this(revision, reconstructed.ToByteArray(), null)
+    {
+    }
+
+    public long Stamp { get; } = new WireReader(Encoded) is var row && row.TrySeek(OutboxRow.StampFieldNumber, out var type)
+        ? row.ReadFixed64(type)
+        : 0;
+}
 
 /// <param name="Through">Every outbox row up to this revision has now been delivered.</param>
 internal sealed record OutboxPage(IReadOnlyList<OutboxItem> Items, long Through)
@@ -61,7 +76,7 @@ internal sealed class OutboxFeed(StoreCalls store, JournalKeys keys, PartitionKe
     private static long RevisionOf(SessionToken token) => token.Marks is [var mark] ? mark.Revision.Value : 0;
 
     private static OutboxItem ItemOf(Key key, Revision revision, ReadOnlyMemory<byte>? value) => value is { } bytes
-        ? new OutboxItem(revision.Value, OutboxRow.Parser.ParseFrom(bytes.Span), key)
+        ? new OutboxItem(revision.Value, bytes, key)
         : throw new JobTakenOverException();
 
     private OutboxPage Page(IReadOnlyList<OutboxItem> items, long through) =>

@@ -37,7 +37,7 @@ internal static class OutboxRepair
                         Tags = { events.SelectMany(numbered => numbered.Event.Tags).Distinct() },
                         IsNewId = unlisted.Remove(id),
                     };
-                    items.Add(new OutboxItem(revision, new OutboxRow { Stamp = row.Stamp, Pointers = { pointer } }, null));
+                    items.Add(new OutboxItem(revision, new OutboxRow { Stamp = row.Stamp, Pointers = { pointer } }));
                 }
             }
         }
@@ -45,9 +45,8 @@ internal static class OutboxRepair
         // These have no events left. They stay below the last item, so that an interrupted repair finds them again.
         items.AddRange(unlisted.Select(head => new OutboxItem(
             Math.Min(head.Value, through - 1),
-            new OutboxRow { Pointers = { new RowPointer { PersistenceId = head.Key, IsNewId = true } } },
-            null)));
-        return [.. items.OrderBy(item => item.Revision), new OutboxItem(through, new OutboxRow(), null)];
+            new OutboxRow { Pointers = { new RowPointer { PersistenceId = head.Key, IsNewId = true } } })));
+        return [.. items.OrderBy(item => item.Revision), new OutboxItem(through, new OutboxRow())];
     }
 
     /// <summary>Finds the persistence IDs that are neither in the index nor on their way into it.</summary>

@@ -27,8 +27,7 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
         var entity = fence?.Entity ?? keys.Of(writes[0].PersistenceId);
         var writer = (entity.Id, EventsOf(writes[0])[0].WriterGuid);
         var known = _history.KnownTo(writer, writes[0].LowestSequenceNr);
-        var accepted = Encode(writes, encode, rejections);
-        var bytes = accepted.Sum(write => write.PayloadBytes);
+        var accepted = Encode(writes, encode, rejections, out var bytes);
         try
         {
             // A partition may always use its equal share, because the writes of a lost group can take all the rest.
@@ -42,7 +41,10 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
                     + "of other events are waiting for the store. The setting 'pending-size-max' limits them.");
             }
 
-            foreach (var plan in Plan(entity, accepted, rejections))
+            // A plan leaves the queue, so that a garbage collection during the wait need not keep its many objects.
+            var plans = new Queue<List<PlannedRow>>(1);
+            Plan(entity, accepted, rejections, plans);
+            while (plans.TryDequeue(out var plan))
             {
                 var write = await PreparedWrite.OfEventsAsync(store, entity, plan, Author.Of(fence?.Value), known)
                     .ConfigureAwait(false);
@@ -72,10 +74,11 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
     private static List<Accepted> Encode(
         ArraySegment<AtomicWrite> writes,
         Func<IPersistentRepresentation, NumberedEvent> encode,
-        ArraySegment<Exception?> rejections)
+        ArraySegment<Exception?> rejections,
+        out long payloadBytes)
     {
         var accepted = new List<Accepted>(writes.Count);
-        var last = 0L;
+        var last = payloadBytes = 0;
         for (var place = 0; place < writes.Count; place++)
         {
             try
@@ -91,8 +94,8 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
                         : throw new ArgumentException($"The sequence number {next.SequenceNr} is not above {before}.");
                 }
 
-                accepted.Add(new Accepted(place, events, bytes));
-                last = before;
+                accepted.Add(new Accepted(place, events));
+                (last, payloadBytes) = (before, payloadBytes + bytes);
             }
             catch (Exception rejection)
             {
@@ -104,30 +107,31 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
     }
 
     /// <summary>Puts all writes into one request if they fit, and otherwise halves them.</summary>
-    private List<List<PlannedRow>> Plan(EntityKeys entity, List<Accepted> writes, ArraySegment<Exception?> rejections)
+    private void Plan(
+        EntityKeys entity, List<Accepted> writes, ArraySegment<Exception?> rejections, Queue<List<PlannedRow>> plans)
     {
         if (writes.Count == 0)
         {
-            return [];
+            return;
         }
 
         var events = writes is [var only] ? only.Events : [.. writes.SelectMany(write => write.Events)];
         if (RowPlan.Of(entity, events, settings.InlineBytesMax) is { } rows)
         {
-            return [rows];
+            plans.Enqueue(rows);
         }
-
-        if (writes.Count > 1)
+        else if (writes.Count > 1)
         {
-            var half = writes.Count / 2;
-            return [.. Plan(entity, writes[..half], rejections), .. Plan(entity, writes[half..], rejections)];
+            Plan(entity, writes[..(writes.Count / 2)], rejections, plans);
+            Plan(entity, writes[(writes.Count / 2)..], rejections, plans);
         }
-
-        rejections[writes[0].Place] = new ArgumentException(
-            $"An atomic write of {events.Length} events is too large. It may have {RowPlan.WriteBytesMax >> 20} MiB and "
-            + "about 20,000 different tags. Persist the events in smaller groups.");
-        return [];
+        else
+        {
+            rejections[writes[0].Place] = new ArgumentException(
+                $"An atomic write of {events.Length} events is too large. It may have {RowPlan.WriteBytesMax >> 20} MiB "
+                + "and about 20,000 different tags. Persist the events in smaller groups.");
+        }
     }
 
-    private readonly record struct Accepted(int Place, NumberedEvent[] Events, long PayloadBytes);
+    private readonly record struct Accepted(int Place, NumberedEvent[] Events);
 }
