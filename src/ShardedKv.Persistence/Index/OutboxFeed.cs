@@ -8,8 +8,8 @@ using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Index;
 
-/// <summary>An outbox row that waits for the index. It stays encoded, because a few objects for each waiting event would
-/// be a third of the garbage collector's work.</summary>
+/// <summary>An outbox row that waits for the index. It stays encoded, because the objects of all waiting events would
+/// make each garbage collection longer.</summary>
 /// <param name="Encoded">An <see cref="OutboxRow"/>.</param>
 /// <param name="Key">Null if the row was reconstructed, and is not stored.</param>
 internal sealed record OutboxItem(long Revision, ReadOnlyMemory<byte> Encoded, Key? Key)
@@ -19,9 +19,10 @@ internal sealed record OutboxItem(long Revision, ReadOnlyMemory<byte> Encoded, K
     {
     }
 
-    public long Stamp { get; } = new WireReader(Encoded) is var row && row.TrySeek(OutboxRow.StampFieldNumber, out var type)
-        ? row.ReadFixed64(type)
-        : 0;
+    public long Stamp { get; } =
+        new WireReader(Encoded) is var row && row.TrySeek(OutboxRow.StampFieldNumber, out var type)
+            ? row.ReadFixed64(type)
+            : 0;
 }
 
 /// <param name="Through">Every outbox row up to this revision has now been delivered.</param>

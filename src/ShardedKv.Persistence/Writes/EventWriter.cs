@@ -128,8 +128,8 @@ internal sealed class EventWriter(StoreCalls store, EntityWriter entities, Journ
         else
         {
             rejections[writes[0].Place] = new ArgumentException(
-                $"An atomic write of {events.Length} events is too large. It may have {RowPlan.WriteBytesMax >> 20} MiB "
-                + "and about 20,000 different tags. Persist the events in smaller groups.");
+                $"An atomic write of {events.Length} events is too large. It may have "
+                + $"{RowPlan.WriteBytesMax >> 20} MiB and about 20,000 different tags. Persist the events in smaller groups.");
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class RecentInserts
     private uint[]? newest;
     private int entries;
 
-    /// <summary>Links an entry into the skip list if its predecessors are known, and remembers it in any case.</summary>
+    /// <summary>Links an entry into the skip list if its predecessors are known, and remembers it.</summary>
     /// <returns>False if the caller has to link it.</returns>
     public bool TryLink(MemtableEntry added, int height, MemtableArena arena)
     {
@@ -44,7 +44,7 @@ internal sealed class RecentInserts
         return !known.IsEmpty;
     }
 
-    private static bool ArePredecessors(Span<uint> addresses, ReadOnlySpan<byte> key, MemtableArena arena)
+    private static bool ArePredecessors(ReadOnlySpan<uint> addresses, ReadOnlySpan<byte> key, MemtableArena arena)
     {
         for (var level = 0; level < addresses.Length; level++)
         {

@@ -53,7 +53,8 @@ internal sealed class FlushRules(OrderedStoreOptions options)
     private bool IsFull(StoreState state)
     {
         var (runBytes, bytesMax) = (state.Active.RunBytes, options.MemtableBytesMax);
-        var writesMax = state.View.Engine == StoreEngine.RocksDb ? options.RocksDbMemtableBytesMax ?? bytesMax : bytesMax;
+        var writesMax =
+            state.View.Engine == StoreEngine.RocksDb ? options.RocksDbMemtableBytesMax ?? bytesMax : bytesMax;
         return ((double)(state.Active.Bytes - runBytes) / writesMax) + ((double)runBytes / BulkFactor / bytesMax) >= 1;
     }
 }

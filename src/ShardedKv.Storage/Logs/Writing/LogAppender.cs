@@ -21,7 +21,11 @@ namespace ShardedKv.Storage.Logs.Writing;
 internal sealed class LogAppender : IDisposable
 {
     /// <summary>For larger batches, writing every byte twice would cost more than it saves.</summary>
-    private const int SmallBatchBytesMax = 64 * 1024;
+    private const int SmallBatchBytesMax = 32 * 1024;
+
+    /// <summary>A busy log has some small batches among its large ones, so the average of about so many counts.
+    /// </summary>
+    private const int AveragedBatches = 8;
 
     private readonly ILogFiles files;
     private readonly StreamIndex index;
@@ -33,6 +37,7 @@ internal sealed class LogAppender : IDisposable
     private long end;
     private long capacity;
     private long nextBatch;
+    private int averageBatchBytes;
     private LogException? failure;
 
     // True if the directory has changed but could not be opened for a sync. Nothing is written until that sync
@@ -101,7 +106,8 @@ internal sealed class LogAppender : IDisposable
         try
         {
             file.Write(end, bytes.Span);
-            if (bytes.Length <= SmallBatchBytesMax && !SavesSpace)
+            averageBatchBytes += (bytes.Length - averageBatchBytes) / AveragedBatches;
+            if (averageBatchBytes <= SmallBatchBytesMax && !SavesSpace)
             {
                 file.PrepareAppends(end + bytes.Length);
             }
