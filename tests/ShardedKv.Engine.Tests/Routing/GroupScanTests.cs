@@ -1,3 +1,4 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
@@ -156,6 +157,21 @@ public sealed class GroupScanTests
 
         Assert.Equal(["k01 5000", "k02 5000", "k03 5000"], page.Rows.Select(row => $"{row.Key} {row.Value.Length}"));
         Assert.Equal(3, snapshot.LongRows);
+    }
+
+    [Fact]
+    public void A_large_count_of_an_index_goes_on_in_the_whole_group_and_counts_nothing_twice_after_a_move()
+    {
+        var lookup = new LookupRange(new(Key.FromText("things")), new Revision(1), Index: 7);
+        var coordinator = new ScanCoordinator(new Scan(lookup.Between([], null)) { Content = ScanContent.Count });
+        var reached = lookup.KeyOf("m"u8);
+        coordinator.Begin(GroupUnderTest.Configuration(1, 2), KeyHashing.Tag);
+
+        var next = Assert.IsType<ScanShard>(coordinator.HandleReply(0, new Scanned([], ShardScan.CountMax, reached)));
+        Assert.Equal((1, reached), (next.Others.Length, next.Scan.After!.Value));
+
+        coordinator.HandleReply(0, new WrongShard(new(2)));
+        Assert.Equal([reached, reached], coordinator.PendingParts.Select(ask => ((ScanShard)ask.Request).Scan.After!.Value));
     }
 
     [Fact]

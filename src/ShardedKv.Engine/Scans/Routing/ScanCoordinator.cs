@@ -35,6 +35,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
     private readonly List<ShardAssignment[]> shardsOfParts = [];
     private readonly List<Scanned?> parts = [];
     private readonly List<ShardMark> marks = [];
+    private readonly Dictionary<int, Key> countedUpTo = [];
     private readonly LookupRange? lookup = LookupRange.Of(scan);
 
     /// <summary>The values that a lookup's index does not cover. They come before the other rows of the
@@ -67,7 +68,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
         if (reply is WrongShard && shardsOfParts[part].Length > 1)
         {
             parts[part] = new Scanned([], 0, null);
-            AskEachShard(part, scan.After);
+            AskEachShard(part, countedUpTo.TryGetValue(part, out var counted) ? counted : scan.After);
             return null;
         }
 
@@ -99,8 +100,10 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
             return null;
         }
 
-        if (shardsOfParts[part].Length == 1)
+        // The entries of an index are in one order for all shards of a group, so each shard would pass them all.
+        if (shardsOfParts[part].Length == 1 || lookup is not null)
         {
+            countedUpTo[part] = next;
             return RequestFor(shardsOfParts[part], next);
         }
 
