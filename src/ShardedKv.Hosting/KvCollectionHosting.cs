@@ -20,6 +20,7 @@ public static class KvCollectionHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(collection);
+        collection.IsBuiltInBackground = true;
         return builder.AddStartup((system, registry) =>
         {
             var store = registry.TryGet<ShardedKvRegion>(out _)

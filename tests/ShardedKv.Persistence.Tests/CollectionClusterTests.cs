@@ -67,6 +67,7 @@ public sealed class CollectionClusterTests
         using var client = new KvClient(new KvClientOptions(cluster.Addresses));
 
         await new HttpQueries(client).Lookups_pages_and_counts_equal_a_model(seed: 3, isInTransaction: false);
+        await new HttpChanges(client).Conditional_and_bulk_changes_equal_a_model(isUnique: false);
     }
 
     [Fact]
@@ -206,6 +207,8 @@ public sealed class CollectionClusterTests
         Task.WhenAll(Ids().Select(id => Items.PutAsync(store, $"{id}", new(round, id))));
 
     private sealed class HttpQueries(KvClient client) : CollectionQueryTests(client);
+
+    private sealed class HttpChanges(KvClient client) : CollectionChangeTests(client);
 
     private sealed record Item(int Round, int Number);
 }

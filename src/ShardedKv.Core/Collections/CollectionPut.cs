@@ -33,6 +33,10 @@ internal sealed class CollectionPut<T>
         }
     }
 
+    public Key Id => _id;
+
+    public int PayloadBytes => _payload.Length;
+
     /// <summary>Stores this program's new indexes, and creates the collection if there is none.</summary>
     /// <returns>A definition by which this program can put.</returns>
     /// <exception cref="KvIndexException">This program lacks an index without which nobody may put.</exception>
@@ -73,13 +77,19 @@ internal sealed class CollectionPut<T>
     }
 
     /// <summary>Without a unique index, the put is a single request that reads nothing.</summary>
+    /// <returns>Null if it needs a transaction, or another definition.</returns>
+    public Put? AsRequest(StoredCollection definition) =>
+        definition.Layout == CollectionLayout.Local && _collection.Fits(definition)
+        && !definition.Indexes.Any(static index => index.IsUnique)
+            ? new(
+                _store.Keys.Value(_id.Span),
+                CollectionWriter.Checked(_store, definition, _id, _payload, FieldsBy(definition, _payload)).Bytes)
+            : null;
+
     public async Task SendAsync(IKvStore view, CancellationToken cancellation)
     {
-        if (_store.Remembered is { Layout: CollectionLayout.Local } known && _collection.Fits(known)
-            && !known.Indexes.Any(static index => index.IsUnique))
+        if (_store.Remembered is { } known && AsRequest(known) is { } put)
         {
-            var (_, bytes) = CollectionWriter.Checked(_store, known, _id, _payload, FieldsBy(known, _payload));
-            var put = new Put(_store.Keys.Value(_id.Span), bytes);
             if (await _store.TrySendAsync(put, cancellation).ConfigureAwait(false) is not null)
             {
                 return;
@@ -90,6 +100,23 @@ internal sealed class CollectionPut<T>
 
         await view.TransactAsync(WriteAsync, cancellation).ConfigureAwait(false);
     }
+
+    /// <param name="expected">The revision that the value must have. With null, it must be absent.</param>
+    public Task<bool> SendIfAsync(IKvStore view, Revision? expected, CancellationToken cancellation) =>
+        view.TransactAsync(
+            async transaction =>
+            {
+                var key = _store.Keys.Value(_id.Span);
+                if ((await transaction.ReadAsync(key).ConfigureAwait(false))?.Revision != expected)
+                {
+                    return false;
+                }
+
+                transaction.NoteRead<T>(key);
+                await WriteAsync(transaction).ConfigureAwait(false);
+                return true;
+            },
+            cancellation);
 
     public async Task WriteAsync(KvTransaction transaction)
     {
@@ -104,7 +131,7 @@ internal sealed class CollectionPut<T>
         await writer.PutAsync(definition, _id, payload, FieldsBy(definition, payload)).ConfigureAwait(false);
     }
 
-    private Task<StoredCollection> DefinitionAsync(CancellationToken cancellation) =>
+    public Task<StoredCollection> DefinitionAsync(CancellationToken cancellation) =>
         _store.Remembered is { } remembered && _collection.Fits(remembered)
             ? Task.FromResult(remembered)
             : DefineAsync(_collection, _store, cancellation);

@@ -10,6 +10,9 @@ namespace ShardedKv.Core.Collections;
 /// <param name="transaction">Its writes count as if they were committed. Null outside of transactions.</param>
 internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore store, KvTransaction? transaction = null)
 {
+    /// <summary>So many of the longest keys fit into one request.</summary>
+    private const int IdsAtOnce = 500;
+
     public CollectionStore Store { get; } = collection.In(store);
 
     public bool IsInTransaction => transaction is not null;
@@ -21,6 +24,30 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
         && Seen(key, await Store.Whole.ReadAsync(key, cancellation).ConfigureAwait(false)) is { } found
             ? ValueOf(id, found)
             : default;
+
+    public async Task<KvEntry<T>?> GetEntryAsync(Key id, CancellationToken cancellation) =>
+        Keys.Value(id.Span) is var key
+        && Seen(key, await Store.Whole.ReadAsync(key, cancellation).ConfigureAwait(false)) is { } found
+            ? EntryOf(id, found)
+            : null;
+
+    public async Task<IReadOnlyList<KvEntry<T>>> GetManyAsync(Key[] ids, CancellationToken cancellation)
+    {
+        List<KvEntry<T>> entries = [];
+        foreach (var some in ids.Chunk(IdsAtOnce))
+        {
+            var keys = Array.ConvertAll(some, id => Keys.Value(id.Span));
+            await foreach (var (place, stored) in Store.GetManyAsync(keys, cancellation).Index().ConfigureAwait(false))
+            {
+                if (Seen(keys[place], stored) is { } found)
+                {
+                    entries.Add(EntryOf(some[place], found));
+                }
+            }
+        }
+
+        return entries;
+    }
 
     /// <summary>Reads a value through the transaction, whose commit then compares it.</summary>
     public async Task<T?> GetComparedAsync(Key id) =>

@@ -16,6 +16,9 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
 
     private const int RowsMax = 500;
 
+    private const string HowToBuild =
+        "WithCollection builds it in the background, and BuildIndexesAsync builds it and waits.";
+
     /// <summary>A lookup has its result without that work, so it does not wait long for it.</summary>
     private static readonly TimeSpan CoveringTimeMax = TimeSpan.FromSeconds(1);
 
@@ -25,10 +28,15 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
     /// <summary>How many of its results a lookup remembers, at about 40 bytes each.</summary>
     public int RememberedMax { get; init; } = 1_000_000;
 
+    public IAsyncEnumerable<KvEntry<T>> FindAsync(CancellationToken cancellation) =>
+        FindAsync(static (entry, _) => entry, cancellation);
+
     /// <summary>A caller that changes what it finds can move a value ahead in the index, and would find it there again,
     /// perhaps for ever. So the lookup remembers its results. When it cannot remember more, it no longer goes beyond
     /// the entry that is then the last.</summary>
-    public async IAsyncEnumerable<KvEntry<T>> FindAsync([EnumeratorCancellation] CancellationToken cancellation)
+    /// <param name="resultOf">Also gets the bytes that the value takes in the store.</param>
+    public async IAsyncEnumerable<TResult> FindAsync<TResult>(
+        Func<KvEntry<T>, int, TResult> resultOf, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (returned, last) = (new HashSet<UInt128>(), default(Key?));
         var matches = MatchesAsync(null, query.IsDescending, FirstRows, cancellation);
@@ -54,7 +62,7 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
                 }
             }
 
-            yield return Checked(match);
+            yield return resultOf(Checked(match), match.Found.Value.Length);
         }
     }
 
@@ -100,31 +108,53 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
         return BinaryPrimitives.ReadUInt128LittleEndian(bytes);
     }
 
+    /// <summary>Waits while the index is being built.</summary>
     /// <returns>Null if the collection has neither a definition nor values.</returns>
     private async ValueTask<IndexPages?> OpenAsync(CancellationToken cancellation)
     {
         var definition = _store.Remembered;
-        if (definition?.Find(_name) is not { IsComplete: true } known || known.Kind != query.Index.Kind)
+        if (definition?.Find(_name) is { IsComplete: true } known && known.Kind == query.Index.Kind)
+        {
+            return new(_store, definition, known, query.From, query.To);
+        }
+
+        for (var attempts = _store.Attempts(); ; await WaitForBuildAsync(attempts, cancellation).ConfigureAwait(false))
         {
             definition = await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
-        }
+            if (definition is null && await _store.HasValuesAsync(cancellation).ConfigureAwait(false))
+            {
+                // Either the first put has come just now, or a recovery has lost the definition.
+                definition = await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false);
+            }
+            else if (definition is null or { IsDropped: true })
+            {
+                return null;
+            }
 
-        if (definition is null && await _store.HasValuesAsync(cancellation).ConfigureAwait(false))
+            // Find throws if the program defines the index differently.
+            var stored = definition?.Find(_name);
+            if (stored is not null && collection.Find(stored) is not null && stored.IsComplete)
+            {
+                return new(_store, definition!, stored, query.From, query.To);
+            }
+
+            if (stored is null && (query.Index.IsOptional || !collection.IsBuiltInBackground))
+            {
+                throw Incomplete($"{HowToBuild} Neither adds an optional index.");
+            }
+        }
+    }
+
+    private async Task WaitForBuildAsync(RetryLoop attempts, CancellationToken cancellation)
+    {
+        if (await new CollectionNotes(_store).ReadAsync(NoteKind.FailedBuild, cancellation).ConfigureAwait(false)
+            is { } note && note.Index == _name)
         {
-            // Either the first put has come just now, or a recovery has lost the definition.
-            definition = await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) ?? throw Incomplete();
+            throw Incomplete($"Its build has failed. {note.Text}");
         }
 
-        if (definition is null or { IsDropped: true })
-        {
-            return null;
-        }
-
-        var stored = definition.Find(_name) is { IsComplete: true } complete ? complete : throw Incomplete();
-
-        // This throws if the program defines the index differently.
-        collection.Find(stored);
-        return new(_store, definition, stored, query.From, query.To);
+        var pause = attempts.NextPause() ?? throw Incomplete($"The lookup has waited until its timeout. {HowToBuild}");
+        await Task.Delay(pause, cancellation).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<Match> MatchesAsync(
@@ -248,11 +278,8 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
             : throw new KvIndexException(_name, collection.ChangedFunction(_name, match.Id));
     }
 
-    private KvIndexException Incomplete() => new(
-        _name,
-        $"The index '{_name}' of '{collection.Name}' is not complete. WithCollection builds it in the background, and "
-        + "BuildIndexesAsync builds it and waits. Neither adds an optional index. If a build has failed, "
-        + "'skv collections' shows why.");
+    private KvIndexException Incomplete(string why) =>
+        new(_name, $"The index '{_name}' of '{collection.Name}' is not complete. {why}");
 
     /// <summary>An entry with its value.</summary>
     /// <param name="IsFirst">Whether the value has no earlier entry in the query's range and order.</param>

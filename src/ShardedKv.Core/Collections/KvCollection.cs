@@ -49,6 +49,9 @@ public sealed class KvCollection<T>
 
     internal ImmutableArray<KvIndex<T>> Indexes { get; }
 
+    /// <summary>This process is about to add the indexes that a store lacks, so lookups wait for those too.</summary>
+    internal bool IsBuiltInBackground { get; set; }
+
     /// <summary>Adds or replaces a value, which may take 1 MiB together with its index entries.</summary>
     /// <param name="id">Up to 1,024 bytes.</param>
     /// <exception cref="KvIndexException">A unique field is taken, or this program lacks a unique index.</exception>
@@ -66,6 +69,73 @@ public sealed class KvCollection<T>
         return transaction.Expect(put.WriteAsync(transaction));
     }
 
+    /// <summary>Adds a value, unless the collection has one with this ID.</summary>
+    /// <returns>False if it has one, and nothing was changed.</returns>
+    /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)" path="/param|/exception"/>
+    public async Task<bool> TryAddAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
+        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendIfAsync(store, expected: null, cancellation)
+            .ConfigureAwait(false);
+
+    /// <summary>Replaces a value only if it has not changed since you read it. Like any update, it keeps the stored
+    /// properties that <typeparamref name="T"/> does not have.</summary>
+    /// <param name="expected">The <see cref="KvEntry{T}.Revision"/> that you read.</param>
+    /// <returns>False if the value has another revision, or is absent.</returns>
+    /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)" path="/exception"/>
+    public async Task<bool> TryReplaceAsync(
+        IKvStore store, string id, T value, Revision expected, CancellationToken cancellation = default) =>
+        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendIfAsync(store, expected, cancellation)
+            .ConfigureAwait(false);
+
+    /// <summary>Deletes a value only if it has not changed since you read it.</summary>
+    /// <inheritdoc cref="TryReplaceAsync" path="/param|/returns"/>
+    public Task<bool> TryDeleteAsync(
+        IKvStore store, string id, Revision expected, CancellationToken cancellation = default) => store.TransactAsync(
+        async transaction =>
+            await transaction.ReadAsync(In(store).Keys.Value(IdOf(id).Span)).ConfigureAwait(false) is { } stored
+            && stored.Revision == expected && await DeleteAsync(transaction, id).ConfigureAwait(false),
+        cancellation);
+
+    /// <summary>Adds or replaces any number of values, in steps between which other writes go on. Of several values
+    /// with one ID, the last one stays.</summary>
+    /// <remarks>It is not atomic, and after a failure some of the values may be stored. The timeout is that of each
+    /// step. The values of one step are written in any order, so do not move a unique field from one to another.
+    /// </remarks>
+    /// <param name="values">It is enumerated once, step by step, so it need not fit into memory.</param>
+    /// <param name="idOf">Returns a value's ID.</param>
+    /// <param name="progress">Gets the number of values that are done, after each step.</param>
+    /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)" path="/exception"/>
+    public Task PutManyAsync(
+        IKvStore store, IEnumerable<T> values, Func<T, string> idOf, IProgress<long>? progress = null,
+        CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(values);
+        ArgumentNullException.ThrowIfNull(idOf);
+        return new BulkChanges<T>(this, store, progress, cancellation).PutAsync(values, value => IdOf(idOf(value)));
+    }
+
+    /// <summary>Replaces each value that matches a query with a function of it, in steps between which other writes go
+    /// on. The values keep the stored properties that <typeparamref name="T"/> does not have.</summary>
+    /// <remarks>Each value is changed in a transaction of its own, and only if it still matches then. One that others
+    /// add or change meanwhile can be missed. After a failure, some of the values may be changed.</remarks>
+    /// <param name="update">It runs on several threads at once, and again after a conflict.</param>
+    /// <param name="progress">Gets the number of values that were changed, after each step.</param>
+    /// <returns>The number of values that were changed.</returns>
+    public Task<long> UpdateManyAsync(
+        IKvStore store, KvQuery<T> query, Func<T, T> update, IProgress<long>? progress = null,
+        CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        return new BulkChanges<T>(this, store, progress, cancellation).ChangeAsync(
+            Checked(query), (transaction, id, value) => PutAsync(transaction, id, update(value)));
+    }
+
+    /// <summary>Deletes each value that matches a query, in steps between which other writes go on.</summary>
+    /// <inheritdoc cref="UpdateManyAsync" path="/remarks|/param[@name='progress']|/returns"/>
+    public Task<long> DeleteManyAsync(
+        IKvStore store, KvQuery<T> query, IProgress<long>? progress = null, CancellationToken cancellation = default) =>
+        new BulkChanges<T>(this, store, progress, cancellation).ChangeAsync(
+            Checked(query), (transaction, id, _) => DeleteAsync(transaction, id));
+
     /// <summary>Deletes a value with its index entries.</summary>
     /// <returns>False if there was none.</returns>
     public Task<bool> DeleteAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
@@ -82,6 +152,18 @@ public sealed class KvCollection<T>
 
     /// <inheritdoc cref="GetAsync(IKvStore, string, CancellationToken)"/>
     public Task<T?> GetAsync(KvTransaction transaction, string id) => ReaderIn(transaction).GetComparedAsync(IdOf(id));
+
+    /// <summary>Reads a value with its revision, for <see cref="TryReplaceAsync"/> or <see cref="TryDeleteAsync"/>.
+    /// </summary>
+    /// <returns>Null if there is none.</returns>
+    public Task<KvEntry<T>?> GetEntryAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
+        ReaderOf(store).GetEntryAsync(IdOf(id), cancellation);
+
+    /// <summary>Reads the values of many IDs in few requests. They are not read at one instant.</summary>
+    /// <returns>The values that exist, each once, in the order in which their IDs were given.</returns>
+    public Task<IReadOnlyList<KvEntry<T>>> GetManyAsync(
+        IKvStore store, IEnumerable<string> ids, CancellationToken cancellation = default) =>
+        ReaderOf(store).GetManyAsync([.. ids.Select(IdOf).Distinct()], cancellation);
 
     /// <summary>Lists all values in the order of their IDs, which are the entries' keys.</summary>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(IKvStore store, CancellationToken cancellation = default) =>
@@ -110,7 +192,7 @@ public sealed class KvCollection<T>
     /// changes during the listing can be missed. None of the first million results appears a second time, and a loop
     /// that changes what it finds comes to an end.
     /// </summary>
-    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(
         IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
         LookupOf(ReaderOf(store), query).FindAsync(cancellation);
@@ -118,7 +200,7 @@ public sealed class KvCollection<T>
     /// <summary>Lists the values that match a query, as if the transaction's writes were committed.</summary>
     /// <remarks>The transaction is repeated if others change a found value that it goes on to get, put or delete. It is
     /// not repeated for other changes, such as a new value that matches. Its own writes have no revision yet.</remarks>
-    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(KvTransaction transaction, KvQuery<T> query) =>
         LookupOf(ReaderIn(transaction), query).FindAsync(transaction.Cancellation);
 
@@ -126,7 +208,7 @@ public sealed class KvCollection<T>
     /// <remarks>A page begins behind the place of the previous one's last value, even if that has been changed or
     /// deleted. A value whose fields in the index change between two pages can be in both, or in neither.</remarks>
     /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)" path="/param|/exception"/>
-    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public Task<KvPage<T>> FindPageAsync(
         IKvStore store, KvQuery<T> query, int size, string? after = null, CancellationToken cancellation = default) =>
         LookupOf(ReaderOf(store), query).PageAsync(CheckedSize(size), after, cancellation);
@@ -142,7 +224,7 @@ public sealed class KvCollection<T>
 
     /// <summary>Counts the values that match a query. One whose field changes meanwhile can be missed, or be counted
     /// twice.</summary>
-    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public Task<long> CountAsync(IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
         LookupOf(ReaderOf(store), query).CountAsync(cancellation);
 #pragma warning restore RS0026
@@ -154,7 +236,7 @@ public sealed class KvCollection<T>
 
     /// <summary>Counts the values that match a query, as if the transaction's writes were committed.</summary>
     /// <inheritdoc cref="CountAsync(KvTransaction)" path="/remarks"/>
-    /// <exception cref="KvIndexException">The index is not complete, or differs from the stored one.</exception>
+    /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public Task<long> CountAsync(KvTransaction transaction, KvQuery<T> query) =>
         LookupOf(ReaderIn(transaction), query).CountAsync(transaction.Cancellation);
 
@@ -326,11 +408,13 @@ public sealed class KvCollection<T>
         return null;
     }
 
-    private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query)
+    private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query) => new(this, reader, Checked(query));
+
+    private KvQuery<T> Checked(KvQuery<T> query)
     {
         ArgumentNullException.ThrowIfNull(query);
         return Find(query.Index.Name) is not null
-            ? new(this, reader, query)
+            ? query
             : throw new ArgumentException(
                 $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
     }

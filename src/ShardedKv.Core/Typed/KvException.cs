@@ -12,10 +12,13 @@ public abstract class KvException : Exception
     /// False if the call has changed nothing, so that you can safely repeat it. True if it may have changed something,
     /// or may still do so.
     /// </summary>
-    public bool MayHaveBeenApplied => Reply is OutcomeUnknown or RangePartlyDeleted;
+    public bool MayHaveBeenApplied => MayFollowChanges || Reply is OutcomeUnknown or RangePartlyDeleted;
 
     /// <summary>The store's reply that caused the failure, or null if there was another cause.</summary>
     public KvReply? Reply { get; }
+
+    /// <summary>The call has several steps, and others than the failed one may have changed something.</summary>
+    internal bool MayFollowChanges { get; set; }
 }
 
 /// <summary>

@@ -20,7 +20,11 @@ internal static class ReliableRequests
     /// cancellation would leave a number unanswered, and so use up a session in the shards.</summary>
     private static readonly RetryPolicy Policy = new() { ReturnsWhenCancelled = true };
 
-    /// <returns>A reply for which <see cref="KvReply.IsResult"/> holds.</returns>
+    /// <summary>With its ID, a <see cref="PutMany"/> is also sent again if only some of its puts have failed.</summary>
+    private static readonly RetryPolicy OfManyPuts = Policy with { IsIdempotent = true };
+
+    /// <returns>A reply for which <see cref="KvReply.IsResult"/> holds, or one for each put of a
+    /// <see cref="PutMany"/>.</returns>
     /// <exception cref="KvException">The request failed.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<KvReply> SendAsync(
@@ -37,7 +41,9 @@ internal static class ReliableRequests
             reply = await FinishAsync(store, request, reply, left, cancellation).ConfigureAwait(false);
         }
 
-        return reply.IsResult ? reply : throw FailureOf(request, reply, cancellation);
+        return reply.IsResult || (request is PutMany && reply is ManyAnswered)
+            ? reply
+            : throw FailureOf(request, reply, cancellation);
     }
 
     /// <summary>A request that takes several steps may end before its deadline with an unknown outcome.</summary>
@@ -71,8 +77,8 @@ internal static class ReliableRequests
     {
         using var taken = Numbers.Take();
         var identified = write with { Id = new RequestId(Guid.NewGuid()), Number = taken.Number };
-        var reply = await new RetryLoop(Policy, left).ContinueAsync(store, identified, first, cancellation)
-            .ConfigureAwait(false);
+        var reply = await new RetryLoop(write is PutMany ? OfManyPuts : Policy, left)
+            .ContinueAsync(store, identified, first, cancellation).ConfigureAwait(false);
         taken.IsAnswered = reply is not OutcomeUnknown;
         return reply;
     }

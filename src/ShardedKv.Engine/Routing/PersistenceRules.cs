@@ -13,12 +13,16 @@ internal static class PersistenceRules
 
     public static Rejected? Refusal(KvRequest request)
     {
-        // A put that has a collection's version is checked by its shard, which also maintains the indexes.
-        var isRefused = request.Type.IsOperation
-            ? ChangesProtectedKey(request) && request.NeededLevel != FeatureLevels.LocalIndexes
+        var isRefused = request.Type.IsOperation ? IsUnchecked(request)
+            : request is PutMany ? request.Parts.Any(IsUnchecked)
             : !request.Type.Has(RequestTraits.MayLockKeys) && request.Parts.Any(ChangesProtectedKey);
         return isRefused ? Protected : null;
     }
+
+    /// <summary>A put that has a collection's version is checked by its shard, which also maintains the indexes.
+    /// </summary>
+    private static bool IsUnchecked(KvRequest operation) =>
+        ChangesProtectedKey(operation) && operation.NeededLevel != FeatureLevels.LocalIndexes;
 
     private static bool ChangesProtectedKey(KvRequest operation) =>
         operation.IsWrite && PersistenceKeys.IsProtected(operation.Key.Span);

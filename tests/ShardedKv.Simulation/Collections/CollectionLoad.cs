@@ -130,31 +130,54 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
             return;
         }
 
-        var (write, raised) = (new ModelWrite(++_writes, world.Time.Now), _fences.Raised);
-        ImmutableArray<KvRequest> changes =
-            [.. _random.Shuffled(Ids).Take(_random.Pick([1, 1, 2, 3])).Select(id => ChangeOf(id, write, definition))];
+        var (ids, raised) = (_random.Shuffled(Ids).Take(_random.Pick([1, 1, 2, 3])).ToList(), _fences.Raised);
+        if (_random.Chance(15))
+        {
+            // Each put of this request takes effect by itself.
+            var writes = ids.ConvertAll(_ => new ModelWrite(++_writes, world.Time.Now));
+            Ask(new PutMany([.. ids.Zip(writes, (id, own) => PutOf(id, own, definition))]), ToldOfEach, mayGiveUp: true);
+            return;
+
+            void ToldOfEach(KvReply reply)
+            {
+                foreach (var (place, own) in writes.Index())
+                {
+                    Judge(own, (reply as ManyAnswered)?.Replies[place] ?? reply, hasPut: true);
+                }
+
+                Later(Write);
+            }
+        }
+
+        var write = new ModelWrite(++_writes, world.Time.Now);
+        ImmutableArray<KvRequest> changes = [.. ids.Select(id => ChangeOf(id, write, definition))];
         var request = changes is [Put only] && _random.Chance(80) ? only : (KvRequest)new Transaction([], changes, []);
         Ask(request, Told, mayGiveUp: true);
 
         void Told(KvReply reply)
         {
+            Judge(write, reply, changes.OfType<Put>().Any());
+            Later(Write);
+        }
+
+        void Judge(ModelWrite sent, KvReply reply, bool hasPut)
+        {
             var why = reply as Rejected ?? (reply as TransactionRefused)?.Why;
             if (reply is Done or TransactionDone)
             {
-                write.KnownAt ??= world.Time.Now;
-                Must(definition.Version >= raised || !changes.OfType<Put>().Any(), "a value has passed a higher fence");
+                sent.KnownAt ??= world.Time.Now;
+                Must(definition.Version >= raised || !hasPut, "a value has passed a higher fence");
             }
             else if (reply is not OutcomeUnknown)
             {
-                Must(write.KnownAt is null, $"write {write.Number} was seen, but is answered {reply}");
-                write.HasFailed = true;
+                Must(sent.KnownAt is null, $"write {sent.Number} was seen, but is answered {reply}");
+                Must(why?.Reason != RejectReason.Malformed, $"write {sent.Number} is answered {reply}");
+                sent.HasFailed = true;
                 Must(
                     why?.Reason != RejectReason.CollectionChanged || definition.Version != raised
                         || _fences.Asked != raised,
                     "a value was refused although all fences have its version");
             }
-
-            Later(Write);
         }
     }
 
@@ -166,6 +189,11 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
             return new Delete(Keys.Value(id.Span));
         }
 
+        return PutOf(id, write, definition);
+    }
+
+    private Put PutOf(Key id, ModelWrite write, StoredCollection definition)
+    {
         // Long stretches without an uncovered value let the replicas remember that there is none.
         Key[]? fields = _random.Chance(write.Number / 8 % 2 * 20)
             ? null

@@ -161,8 +161,11 @@ internal sealed class CollectionChanges(CollectionStore view)
         KeyRange range, StoredCollection definition, CancellationToken cancellation)
     {
         var unchanged = new Compare(_store.Keys.Definition(0), new IfRevision(definition.Revision));
-        var rows = _store.Whole.RowsAsync(new Scan(range) { Content = ScanContent.Keys }, cancellation);
-        await foreach (var some in rows.Chunk(DeletesAtOnce).ConfigureAwait(false))
+
+        // A replica reads each value that it deletes, so a step has to know their sizes.
+        var steps = _store.Whole.RowsAsync(new Scan(range), cancellation)
+            .InSteps(DeletesAtOnce, row => row.Key.Span.Length + row.Value.Length, cancellation);
+        await foreach (var some in steps.ConfigureAwait(false))
         {
             var deletion = new Transaction([unchanged], [.. some.Select(row => new Delete(row.Key))], []);
             if (await _store.Whole.SendAsync(deletion, cancellation).ConfigureAwait(false)
