@@ -51,11 +51,15 @@ public sealed class NodeMemoryTests
 
     [Theory]
     [InlineData("memory.budget = 100MiB", 8, 8), InlineData("memory.budget = 640MiB", 8, 16)]
-    [InlineData("memory.budget = 8GiB", 8, 32), InlineData("memory.budget = 8GiB, store.memtable-bytes-max = 2MiB", 2, 2)]
+    [InlineData("memory.budget = 8GiB", 8, 32), InlineData("memory.budget = 8GiB\nstore.memtable-bytes-max = 2MiB", 2, 2)]
     public void A_table_of_RocksDB_grows_with_the_budget_unless_its_size_is_set(string setting, long table, long ofRocksDb)
     {
         var store = ShardedKvSettings.From(ConfigurationFactory.ParseString($$"""
-            sharded-kv { node { name = n1, data-directory = d }, bootstrap.nodes = ["n1@127.0.0.1:1"], {{setting}} }
+            sharded-kv {
+              node { name = n1, data-directory = d }
+              bootstrap.nodes = ["n1@127.0.0.1:1"]
+              {{setting}}
+            }
             """)).Store;
 
         Assert.Equal((table * Mebibyte, ofRocksDb * Mebibyte), (store.MemtableBytesMax, store.RocksDbMemtableBytesMax!.Value));
