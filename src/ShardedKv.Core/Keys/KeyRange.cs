@@ -13,19 +13,11 @@ public readonly record struct KeyRange(Key? From, Key? To)
     /// <summary>
     /// Returns the range of all keys that start with <paramref name="prefix"/>, including the prefix itself.
     /// </summary>
-    public static KeyRange Prefix(Key prefix)
-    {
-        // What follows them all is the prefix with its last byte one higher; 0xFF has none above it.
-        var length = prefix.Span.TrimEnd((byte)0xFF).Length;
-        if (length == 0)
-        {
-            return new KeyRange(prefix, null);
-        }
+    public static KeyRange Prefix(Key prefix) => new(prefix, EndOf(prefix.Span) is { } end ? Key.Of(end) : null);
 
-        var end = prefix.Span[..length].ToArray();
-        end[^1]++;
-        return new KeyRange(prefix, Key.Of(end));
-    }
+    /// <summary>Returns the least bytes that follow all that begin with a prefix; null if there are none.</summary>
+    internal static byte[]? EndOf(ReadOnlySpan<byte> prefix) =>
+        prefix.TrimEnd((byte)0xFF) is [.. var start, var last] ? [.. start, (byte)(last + 1)] : null;
 
     /// <summary>Returns the range that contains only <paramref name="key"/>.</summary>
     public static KeyRange Only(Key key) =>

@@ -25,6 +25,13 @@ internal interface IListsRows
     static bool TryGetPopular(IStoreSnapshot snapshot, ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row) =>
         snapshot is IListsRows lists ? lists.TryGetPopular(key, out row) : snapshot.TryGet(key, out row);
 
+    /// <summary>Lists keys of any snapshot, with the hint that clients are likely to list them again soon.</summary>
+    static KeyCursor Keys(IStoreSnapshot snapshot, KeyListing listing) =>
+        snapshot is IListsRows lists ? lists.Keys(listing) : KeyCursor.OfRows(snapshot, listing);
+
+    /// <inheritdoc cref="Keys(IStoreSnapshot, KeyListing)"/>
+    KeyCursor Keys(KeyListing listing);
+
     /// <inheritdoc cref="TryGetPopular(IStoreSnapshot, ReadOnlySpan{byte}, out ReadOnlyMemory{byte})"/>
     bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row);
 

@@ -138,6 +138,10 @@ internal sealed class Memtable
                 : null);
     }
 
+    /// <summary>The entries of a frozen table with their keys' hashes, in no order.</summary>
+    public IEnumerable<(MemtableEntry Entry, int Hash)> Hashed() =>
+        from slot in slots where slot != 0 select (new MemtableEntry(arena, (uint)slot), (int)(slot >> 32));
+
     /// <summary>Whether the table has a key, a deleted range or a run in the range.</summary>
     public bool Touches(StoreRange range) => runs.Overlap(range)
         || Array.Exists(deletedRanges, deleted => deleted.Range.Overlaps(range))

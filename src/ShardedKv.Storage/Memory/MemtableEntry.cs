@@ -21,6 +21,9 @@ internal readonly struct MemtableEntry(MemtableArena arena, uint address)
         }
     }
 
+    /// <summary>The key without a copy. It never changes, but it keeps a whole array of the memtable alive.</summary>
+    public ReadOnlyMemory<byte> KeyMemory => arena.MemoryAt(address).Slice(KeyAt, Key.Length);
+
     /// <summary>The last version written, published or not.</summary>
     public MemtableVersion Newest => new(arena, Volatile.Read(ref arena.Field<uint>(address, 0)));
 

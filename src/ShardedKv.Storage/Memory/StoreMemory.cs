@@ -10,18 +10,17 @@ namespace ShardedKv.Storage.Memory;
 /// every Write waits until a flush has made room, and one batch of each store may pass it. A failed store's tables do not count,
 /// since it takes no more. Pages: every connection to a file gets an equal share of the bound, at least
 /// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment. All RocksDB
-/// stores share one block cache of the same bound. While stores of both engines are open, each engine has half.</remarks>
+/// stores share one block cache of the same bound. While stores of both engines are open, each engine has half. The
+/// engines'
+/// caches shrink as <see cref="Rows"/> grows to five eighths of the bound, and <see cref="Keys"/> to one.</remarks>
 internal sealed class StoreMemory
 {
     /// <summary>Below this SQLite reads its inner pages again and again; with more connections than that, the bound on pages is passed.
     /// </summary>
     public const long CacheBytesPerConnectionMin = 16 * StoreFile.PageBytes;
 
-    /// <summary>The <see cref="RowCache"/> adds an eighth to the bound on pages.</summary>
-    private const int RowCacheShare = 8;
-
-    /// <summary>A larger one takes more of the heap, and makes lookups among a million values no faster.</summary>
-    private const long RowCacheBytesMax = 16L << 20;
+    /// <summary>Cached keys are on the heap, of which they may take this part.</summary>
+    private const int HeapShareOfKeys = 16;
 
     private readonly object gate = new();
     private readonly List<MemtableAccount> accounts = [];
@@ -39,7 +38,9 @@ internal sealed class StoreMemory
         CacheBytesMax = cacheBytesMax;
         cacheBytesPerConnection = cacheBytesMax;
         blockCache = new RocksCache(cacheBytesMax);
-        Rows = new RowCache(Math.Min(cacheBytesMax / RowCacheShare, RowCacheBytesMax));
+        var heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        Rows = new RowCache(Math.Max(cacheBytesMax / 8 * 5, 2 * RowCache.RowBytesMax), () => Share(0));
+        Keys = new KeyCache(Math.Clamp(cacheBytesMax / 8, 1, heapBytes / HeapShareOfKeys), () => Share(0));
     }
 
     public long MemtableBytesMax { get; }
@@ -70,6 +71,8 @@ internal sealed class StoreMemory
     }
 
     internal RowCache Rows { get; }
+
+    internal KeyCache Keys { get; }
 
     internal IdleDatabases IdleDatabases { get; init; } = new();
 
@@ -197,8 +200,9 @@ internal sealed class StoreMemory
         lock (gate)
         {
             connections += change;
-            blockCache.Limit(connections > 0 ? CacheBytesMax / 2 : CacheBytesMax);
-            var share = (blockCache.IsInUse ? CacheBytesMax / 2 : CacheBytesMax) / Math.Max(1, connections);
+            var left = Math.Max(CacheBytesMax / 4, CacheBytesMax - Rows.Bytes - Keys.Bytes);
+            blockCache.Limit(connections > 0 ? left / 2 : left);
+            var share = (blockCache.IsInUse ? left / 2 : left) / Math.Max(1, connections);
             var rounded = Math.Max(CacheBytesPerConnectionMin, 1L << BitOperations.Log2((ulong)Math.Max(1, share)));
             if (rounded == cacheBytesPerConnection)
             {

@@ -9,13 +9,8 @@ namespace ShardedKv.Storage.Stores;
 /// <param name="deleted">Ranges whose rows are still on disk, but must not be shown.</param>
 internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRanges deleted)
 {
-    private static long lastNumber;
-
     private int users = 1;
     private int longUsers;
-
-    /// <summary>No other view in this process has the same one, and later views have higher ones.</summary>
-    public long Number { get; } = Interlocked.Increment(ref lastNumber);
 
     public StoreEngine Engine => engine;
 

@@ -39,7 +39,7 @@ internal sealed class MemtableQueue
         this.memory = memory;
         rules = new FlushRules(options);
         account = memory.Enter(AskForFlush, Ask(() => trimAsked = true), Ask(ReleaseKept));
-        state = new StoreState([new Memtable(view.Applied)], view);
+        state = new StoreState([new Memtable(view.Applied)], view, new ViewCache(memory));
     }
 
     public StoreState State => Volatile.Read(ref state);
@@ -268,6 +268,7 @@ internal sealed class MemtableQueue
     /// <returns>The view before, which snapshots taken from now on no longer use.</returns>
     public BaseView Flushed(BaseView view)
     {
+        var cache = State.Cache.After(State.Oldest);
         lock (gate)
         {
             Invariant.Holds(
@@ -276,7 +277,7 @@ internal sealed class MemtableQueue
             var isWorthKeeping = rules.KeepsOldest(state);
             state.Kept?.Release();
             account.Kept(state.Oldest.Bytes);
-            Volatile.Write(ref state, state.WithoutOldest(view));
+            Volatile.Write(ref state, state.WithoutOldest(view, cache));
             if (!isWorthKeeping || !memory.HasSpaceToSpare)
             {
                 ReleaseKept();
@@ -376,6 +377,7 @@ internal sealed class MemtableQueue
             account.WriteOff();
         }
 
+        State.Cache.Close();
         memory.Leave(account);
     }
 

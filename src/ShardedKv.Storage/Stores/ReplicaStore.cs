@@ -17,14 +17,12 @@ internal sealed class ReplicaStore : IOrderedStore
     private readonly string openedPath;
     private readonly MemtableQueue queue;
     private readonly StoreFlusher flusher;
-    private readonly RowCache rows;
     private readonly ListingFlushes listingFlushes;
 
     private ReplicaStore(string path, OrderedStoreOptions options)
     {
         openedPath = path;
         var memory = options.Memory ?? StoreMemory.OfOneStore();
-        rows = memory.Rows;
         var isRocksDb = StorePaths.IsRocksDb(path)
             || (!File.Exists(path) && !File.Exists(path + "-wal") && options.Engine() == StoreEngine.RocksDb);
         IStoreBase opened = isRocksDb
@@ -116,7 +114,7 @@ internal sealed class ReplicaStore : IOrderedStore
     /// <param name="lendsRows">Rows are not copied, for a caller that drops them at once.</param>
     /// <returns>Null once the store is being closed.</returns>
     public IResidentSnapshot? SnapshotInMemory(int rowBytesMax, bool lendsRows = false) =>
-        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rows, rowBytesMax, lendsRows);
+        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rowBytesMax, lendsRows);
 
     /// <summary>Blocks while the disk is behind: the active memtable is full and
     /// <see cref="OrderedStoreOptions.FrozenMax"/> wait, or the node's memtables are at their limit.</summary>
@@ -199,7 +197,7 @@ internal sealed class ReplicaStore : IOrderedStore
             var state = queue.State;
             if (state.View.TryEnter(isLong))
             {
-                return new StoreSnapshot(state, state.Active.Applied, isLong, listingFlushes, rows);
+                return new StoreSnapshot(state, state.Active.Applied, isLong, listingFlushes);
             }
         }
     }

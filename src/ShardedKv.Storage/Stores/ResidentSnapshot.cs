@@ -14,7 +14,6 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
     private static ResidentSnapshot? ofThread;
 
     private StoreState? state;
-    private RowCache? cache;
     private int rowBytesMax;
     private bool lendsRows;
 
@@ -24,18 +23,18 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
 
     /// <param name="rowBytesMax">A longer row counts as one that is not in memory.</param>
     /// <param name="lendsRows">Rows are read with <see cref="MemtableVersion.Lend"/>.</param>
-    public static ResidentSnapshot Of(StoreState state, RowCache cache, int rowBytesMax, bool lendsRows)
+    public static ResidentSnapshot Of(StoreState state, int rowBytesMax, bool lendsRows)
     {
         var snapshot = ofThread ??= new();
         Invariant.Holds(snapshot.state is null, "a thread has one resident snapshot at a time");
-        (snapshot.state, snapshot.cache, snapshot.rowBytesMax) = (state, cache, rowBytesMax);
+        (snapshot.state, snapshot.rowBytesMax) = (state, rowBytesMax);
         (snapshot.Applied, snapshot.IsIncomplete, snapshot.lendsRows) = (state.Active.Applied, false, lendsRows);
         return snapshot;
     }
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        ObjectDisposedException.ThrowIf(state is null || cache is null, this);
+        ObjectDisposedException.ThrowIf(state is null, this);
         var hash = KeyHash.Of(key);
         if (state.FindInMemory(key, hash, Applied.Index.Value) is { } version)
         {
@@ -45,8 +44,9 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
             return read.HasValue;
         }
 
-        if (cache.TryGet(state.View.Number, key, hash, out value))
+        if (state.Cache.RowOf(key, hash) is { } cached)
         {
+            value = cached;
             IsIncomplete |= value.Length > rowBytesMax;
             return true;
         }
@@ -54,7 +54,7 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
         IsIncomplete |= !state.View.TryGetCached(key, rowBytesMax, out var stored);
         if (stored is not null)
         {
-            cache.Offer(state.View.Number, key, hash, stored);
+            state.Cache.Offer(key, hash, stored);
         }
 
         value = stored;
@@ -68,5 +68,5 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
         return [];
     }
 
-    public void Dispose() => (state, cache) = (null, null);
+    public void Dispose() => state = null;
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
@@ -6,8 +7,7 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>The memtables up to one batch, over one view of the file.</summary>
 /// <param name="isLong">As the state's view was entered.</param>
-internal sealed class StoreSnapshot(
-    StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes, RowCache cache)
+internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong, ListingFlushes flushes)
     : IStoreSnapshot, IReadsManyKeys, IListsRows, IVisitsRows
 {
     private readonly long sequence = applied.Index.Value;
@@ -42,15 +42,10 @@ internal sealed class StoreSnapshot(
             return read.HasValue;
         }
 
-        if (cache.TryGet(state.View.Number, key, hash, out row))
+        var stored = state.Cache.RowOf(key, hash);
+        if (stored is null && (stored = state.View.Get(key)) is not null)
         {
-            return true;
-        }
-
-        var stored = state.View.Get(key);
-        if (stored is not null)
-        {
-            cache.Offer(state.View.Number, key, hash, stored);
+            state.Cache.Offer(key, hash, stored);
         }
 
         row = stored;
@@ -101,6 +96,15 @@ internal sealed class StoreSnapshot(
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(
         StoreRange range, bool descending, int valueBytesMax, int rowsExpected) =>
         Merged(range.First, range.End, descending, valueBytesMax, rowsExpected);
+
+    public KeyCursor Keys(KeyListing listing)
+    {
+        ObjectDisposedException.ThrowIf(disposed != 0, this);
+        var all = new StoreRange(listing.Prefix, KeyRange.EndOf(listing.Prefix)!);
+        return SnapshotKeys.CanList(state, sequence, all)
+            ? new SnapshotKeys(state, sequence, all, listing, count => flushes.Skipped(count, ref listedDeletions))
+            : KeyCursor.OfRows(this, listing);
+    }
 
     /// <summary>Shows the rows on the disk, up to the first key that a memtable may have changed.</summary>
     public byte[]? VisitFirst(byte[] first, byte[] end, RowSeen seen)

@@ -4,11 +4,13 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>What a snapshot begins from, exchanged as one reference.</summary>
 /// <param name="tables">Newest first: the active memtable, then the frozen ones, none of which is in <paramref name="view"/>.</param>
-internal sealed class StoreState(Memtable[] tables, BaseView view, KeptTable? kept = null)
+internal sealed class StoreState(Memtable[] tables, BaseView view, ViewCache cache, KeptTable? kept = null)
 {
     public Memtable[] Tables { get; } = tables;
 
     public BaseView View { get; } = view;
+
+    public ViewCache Cache { get; } = cache;
 
     /// <summary>The table that the view ends with. Null before the first flush.</summary>
     public KeptTable? Kept { get; } = kept;
@@ -41,9 +43,10 @@ internal sealed class StoreState(Memtable[] tables, BaseView view, KeptTable? ke
             : MemtableVersion.InDeletedRange;
     }
 
-    public StoreState WithActive(Memtable added) => new([added, .. Tables], View, Kept);
+    public StoreState WithActive(Memtable added) => new([added, .. Tables], View, Cache, Kept);
 
-    public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer, new KeptTable(Oldest));
+    public StoreState WithoutOldest(BaseView newer, ViewCache ofNewer) =>
+        new(Tables[..^1], newer, ofNewer, new KeptTable(Oldest));
 
-    public StoreState WithView(BaseView newer) => new(Tables, newer, Kept);
+    public StoreState WithView(BaseView newer) => new(Tables, newer, Cache, Kept);
 }
