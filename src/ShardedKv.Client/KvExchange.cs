@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Problems;
@@ -28,6 +29,9 @@ internal static class KvExchange
             { Type.Subject: Subject.Entities } =>
                 NodeRequest.To(JsonRoutes.Entities, EntityJson.Write(request)) with { IsRead = !request.IsWrite },
             Scan scan => KeyRequests.Of(scan),
+            Lookup lookup =>
+                NodeRequest.To(JsonRoutes.Lookup, LookupJson.Write(lookup), KeyRequests.QueryOf(lookup.Tier))
+                    with { IsRead = true },
             Watch watch => KeyRequests.Of(watch),
             Batch batch => NodeRequest.To(JsonRoutes.Batch, ContractJson.Write(
                 KeyOperationJson.DocumentsOf(batch.Operations), ContractJson.Types.KeyOperationDocumentArray)),
@@ -86,6 +90,7 @@ internal static class KvExchange
         Scan => ListingReader.Read(MemoryMarshal.AsMemory(answer.Body)) is { } page
             ? page with { Seen = SeenOf(answer) }
             : null,
+        Lookup => LookupJson.ReadReply(answer.Body) is { } page ? page with { Seen = SeenOf(answer) } : null,
         Watch => WatchJson.Read(answer.Body),
         Batch => RepliesJson.Read([.. request.Parts], answer.Body) is { } replies ? new BatchDone(replies) : null,
         Transaction transaction => TransactionJson.ReadReply(transaction, answer.Body) is { } done

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting;
@@ -28,28 +29,42 @@ public static class KvCollectionHosting
                 : throw new InvalidOperationException(
                     "WithCollection needs a store. Call WithShardedKv or WithShardedKvClient, or register a test "
                     + "double's actor as ShardedKvRegion.");
-            _ = BuildAsync(system, view?.Invoke(store) ?? store, collection);
+            var (log, stop) = (Logging.GetLogger(system, typeof(KvCollectionHosting)), new CancellationTokenSource());
+            _ = system.WhenTerminated.ContinueWith(_ => stop.Cancel(), TaskScheduler.Default);
+            store = view?.Invoke(store) ?? store;
+            _ = RepeatAsync(log, $"build the indexes of '{collection.Name}'", BuildAsync, stop.Token);
+            _ = RepeatAsync(log, $"check the indexes of '{collection.Name}'", CheckAsync, stop.Token);
+
+            async Task<bool> BuildAsync()
+            {
+                await collection.BuildIndexesAsync(store, new BuildLog(log, collection.Name), stop.Token)
+                    .ConfigureAwait(false);
+                return false;
+            }
+
+            async Task<bool> CheckAsync()
+            {
+                var check = new IndexCheck<T>(collection, collection.In(store).Current);
+                (await check.CheckAllAsync(isPaced: true, stop.Token).ConfigureAwait(false))
+                    .ForEach(warning => log.Warning("{0}", warning));
+                return true;
+            }
         });
     }
 
-    private static async Task BuildAsync<T>(ActorSystem system, IKvStore store, KvCollection<T> collection)
+    /// <param name="attempt">Returns whether it is done for good.</param>
+    private static async Task RepeatAsync(
+        ILoggingAdapter log, string what, Func<Task<bool>> attempt, CancellationToken stop)
     {
-        var (log, stop) = (Logging.GetLogger(system, typeof(KvCollectionHosting)), new CancellationTokenSource());
-        _ = system.WhenTerminated.ContinueWith(_ => stop.Cancel(), TaskScheduler.Default);
-        var (check, logged) = (new IndexCheck<T>(collection, store), new HashSet<string>());
-        List<string>? sampled = null;
         while (!stop.IsCancellationRequested)
         {
             var pause = CheckInterval;
             try
             {
-                sampled ??= await check.SampleAsync(stop.Token).ConfigureAwait(false);
-                foreach (var warning in sampled.Concat(check.LocalTimes()).Where(logged.Add))
+                if (await attempt().ConfigureAwait(false))
                 {
-                    log.Warning("{0}", warning);
+                    return;
                 }
-
-                await collection.BuildIndexesAsync(store, stop.Token).ConfigureAwait(false);
             }
             catch (Exception failure)
                 when (failure is KvUnavailableException or KvOutcomeUnknownException or OperationCanceledException)
@@ -58,10 +73,27 @@ public static class KvCollectionHosting
             }
             catch (Exception failure)
             {
-                log.Error(failure, "Cannot build the indexes of '{0}': {1}", collection.Name, failure.Message);
+                log.Error(failure, "Cannot {0}: {1}", what, failure.Message);
             }
 
-            await Task.Delay(pause, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Logs how far a long build has come.</summary>
+    private sealed class BuildLog(ILoggingAdapter log, string collection) : IProgress<long>
+    {
+        private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+        private readonly Stopwatch _sinceLine = Stopwatch.StartNew();
+
+        public void Report(long value)
+        {
+            if (_sinceLine.Elapsed >= Interval)
+            {
+                log.Info("Building the indexes of '{0}': {1} values are done", collection, value);
+                _sinceLine.Restart();
+            }
         }
     }
 }

@@ -11,7 +11,8 @@ public sealed class FolderLayerTests
         ["ShardedKv.Core"] =
         [
             ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Values"], ["Typed"],
-            ["Collections", "Upkeep"], ["Recoveries"], ["Status"], ["Health"], ["Operations"], ["Security"],
+            ["Collections", "Queries", "Lookups", "Upkeep"], ["Recoveries"], ["Status"], ["Health"], ["Operations"],
+            ["Security"],
         ],
         ["ShardedKv.Engine"] =
         [

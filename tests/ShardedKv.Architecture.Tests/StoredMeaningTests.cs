@@ -7,7 +7,7 @@ namespace ShardedKv.Architecture.Tests;
 public sealed partial class StoredMeaningTests
 {
     private static readonly string[] NewLevels =
-        ["Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers", "Entities"];
+        ["Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers", "Entities", "Lookups"];
 
     private static readonly string[] Comparisons =
     [

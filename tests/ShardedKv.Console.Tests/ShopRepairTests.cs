@@ -23,6 +23,15 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await page.Button("Find").ClickAsync();
         await Expect(page.Region("Values").GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["41", "42"]);
         await KeepPictureAsync(page);
+        await page.Link("Keep this condition, and add another").ClickAsync();
+        await page.SaysAsync("Also:");
+        await page.Main.GetByLabel("Comparison").SelectOptionAsync("any");
+        await page.Field("Search for").FillAsync("""["dave miller","nobody"]""");
+        await page.Main.GetByLabel("Sort by").SelectOptionAsync("descending customer");
+        await page.Field("Skip").FillAsync("1");
+        await page.Button("Find").ClickAsync();
+        await Expect(page.Region("Values").GetByRole(AriaRole.Rowheader)).ToHaveTextAsync(["41"]);
+        await page.SaysAsync("2 values in all");
 
         await page.Link("Data").ClickAsync();
         await page.Link("default").ClickAsync();

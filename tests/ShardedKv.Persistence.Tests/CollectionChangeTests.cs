@@ -99,7 +99,8 @@ public abstract class CollectionChangeTests(IKvStore? real = null)
         await Items.PutManyAsync(_store, [new("a", 1), new("b", 1)], item => item.Name);
         var store = new LevelStore(_store)
         {
-            After = request => request is Scan ? Items.PutAsync(_store, "a", new("a", 2)) : Task.CompletedTask,
+            After = request =>
+                request is Lookup { Limit: 25 } ? Items.PutAsync(_store, "a", new("a", 2)) : Task.CompletedTask,
         };
 
         Assert.Equal(1, await Items.DeleteManyAsync(store, ByGroup.Is(1)));

@@ -59,6 +59,14 @@ public sealed class CollectionClusterTests
     }
 
     [Fact]
+    public async Task At_a_node_with_all_replicas_random_queries_equal_LINQ()
+    {
+        await using var cluster = await KvTestCluster.StartAsync();
+
+        await new Lists(cluster[1].Store).Random_queries_equal_LINQ(CollectionListTests.Setting.Plain, 1_000, 60);
+    }
+
+    [Fact]
     public async Task Over_HTTP_lookups_pages_and_counts_equal_a_model()
     {
         using var folder = new TestFolder();
@@ -67,6 +75,7 @@ public sealed class CollectionClusterTests
         using var client = new KvClient(new KvClientOptions(cluster.Addresses));
 
         await new HttpQueries(client).Lookups_pages_and_counts_equal_a_model(seed: 3, isInTransaction: false);
+        await new Lists(client).Random_queries_equal_LINQ(CollectionListTests.Setting.Plain, 300, 20);
         await new HttpChanges(client).Conditional_and_bulk_changes_equal_a_model(isUnique: false);
     }
 
@@ -119,6 +128,34 @@ public sealed class CollectionClusterTests
         await Assert.ThrowsAsync<KvIndexException>(() => Unique.PutAsync(client, "twin", new(0, 3)));
     }
 
+    /// <remarks>It writes such a file instead if SKV_NULLS_FIXTURE has its path.</remarks>
+    [Theory, InlineData("COMMIT")]
+    public async Task A_stored_backup_is_restored_with_the_nulls_of_its_indexes(string commit)
+    {
+        using var folder = new TestFolder();
+        await using var cluster =
+            await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "5");
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        var byPair = new KvIndex<Item, (int, int?)?>(
+            "pair", item => item.Number == 0 ? null : (item.Round, item.Number == 1 ? null : item.Number));
+        var items = new KvCollection<Item>("items", byPair);
+        if (Environment.GetEnvironmentVariable("SKV_NULLS_FIXTURE") is not null)
+        {
+            await items.PutManyAsync(
+                client, Enumerable.Range(0, 4).Select(n => new Item(7, n)), item => $"{item.Number}");
+            await SkvAsync(cluster, 0, "backup", "--out", folder.Sub("backup"));
+            await StoredFolder.PackIfAskedAsync("SKV_NULLS_FIXTURE", folder.Sub("backup"));
+            return;
+        }
+
+        var file = Path.Combine(AppContext.BaseDirectory, "Fixtures", "Nulls", $"{commit}.tar.gz");
+        await StoredFolder.UnpackAsync(file, Directory.CreateDirectory(folder.Sub("backup")).FullName);
+        await SkvAsync(cluster, 0, "restore", "--from", folder.Sub("backup"));
+
+        Assert.Equal(["2", "3", "1"], await items.FindAsync(client, byPair.All()).Select(one => one.Key).ToListAsync());
+        Assert.Equal("0", (await items.FindAsync(client, byPair.IsNull()).SingleAsync()).Key);
+    }
+
     [Fact]
     public async Task A_restored_collection_with_global_indexes_is_migrated_without_a_command()
     {
@@ -159,7 +196,8 @@ public sealed class CollectionClusterTests
 
         await UntilHealthAsync("an index of these collections cannot be built: items");
         Assert.Matches(
-            "items +local +number +unique integer +building .*'twin'", await SkvAsync(cluster, 0, "collections"));
+            "items +local +number +unique integer +building, [0-9]+ values? left .*'twin'",
+                await SkvAsync(cluster, 0, "collections"));
         await SkvAsync(cluster, 0, "collection", "drop-index", "items", "number", "--yes");
         await SkvAsync(cluster, 1, "collection", "drop-index", "items", "number", "--yes");
         await Items.DeleteAsync(client, "twin");
@@ -207,6 +245,8 @@ public sealed class CollectionClusterTests
         Task.WhenAll(Ids().Select(id => Items.PutAsync(store, $"{id}", new(round, id))));
 
     private sealed class HttpQueries(KvClient client) : CollectionQueryTests(client);
+
+    private sealed class Lists(IKvStore store) : CollectionListTests(store);
 
     private sealed class HttpChanges(KvClient client) : CollectionChangeTests(client);
 

@@ -25,6 +25,9 @@ public sealed class CollectionLifeTests
         var store = new LevelStore(_store);
         await Second.PutAsync(store, "a", new("x", 1));
         await uniques.PutAsync(store, "a", new("x", 1));
+
+        // The first lookup of an index checks a sample of its values.
+        await IdsAsync(Second, ByCity.All(), store);
         store.After = request => Task.Run(() => requests.Add(request));
 
         await Second.PutAsync(store, "a", new("y", 2));
@@ -32,7 +35,7 @@ public sealed class CollectionLifeTests
         await uniques.PutAsync(store, "a", new("y", 1));
 
         Assert.True(
-            requests is [Put, Scan, Get, Transaction { If.Length: 1, Then.Length: 1 }], string.Join('\n', requests));
+            requests is [Put, Lookup, Get, Transaction { If.Length: 1, Then.Length: 1 }], string.Join('\n', requests));
     }
 
     [Theory, InlineData(3, 0), InlineData(900, 0), InlineData(3, 100_000)]

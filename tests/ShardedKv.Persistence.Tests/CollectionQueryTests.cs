@@ -90,7 +90,8 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
     {
         await FillAsync(250);
         var query = direction > 0 ? ByScore.All() : ByScore.All().Descending();
-        var (lookup, changes) = (new IndexLookup<Post>(Posts, new(Posts, _store), query) { RememberedMax = 10 }, 0);
+        var (lookup, changes) =
+            (new IndexLookup<Post>(Posts, new(Posts, _store), query.Fields) { RememberedMax = 10 }, 0);
 
         await foreach (var (id, post, _, _) in lookup.FindAsync(CancellationToken.None).Take(1_000))
         {
@@ -118,12 +119,18 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
         await Posts.DeleteAsync(_store, first.Entries[^1].Key);
 
         Assert.Equal("3", (await Posts.FindPageAsync(_store, ByScore.All(), 3, first.Next)).Entries[0].Key);
-        Assert.Equal("7", (await Posts.FindPageAsync(_store, ByScore.AtLeast(7), 3, first.Next)).Entries[0].Key);
-        Assert.Empty((await Posts.FindPageAsync(_store, ByScore.LessThan(2), 3, first.Next)).Entries);
+        Assert.Equal("3", (await Posts.FindPageAsync(_store, ByScore.LessThan(9), 3, first.Next)).Entries[0].Key);
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Posts.FindPageAsync(_store, ByScore.AtLeast(7), 3, first.Next));
         Assert.Equal(first.Next, Uri.EscapeDataString(first.Next!));
 
-        // Applications keep cursors, so this text must go on working.
-        Assert.Equal("gAAAAAAAAAACADMATNOoJg", first.Next);
+        // Applications keep cursors, so these texts must go on working. The last release reads and writes the first.
+        const string ofLastRelease = "gAAAAAAAAAACADMATNOoJg";
+        var before = new LevelStore(_store) { Level = FeatureLevels.Lookups - 1 };
+        Assert.Equal("3", (await Posts.FindPageAsync(_store, ByScore.All(), 3, ofLastRelease)).Entries[0].Key);
+        Assert.Equal("gAAAAAAAAAACADMAdUfNYA", first.Next);
+        await Posts.PutAsync(_store, "2", first.Entries[^1].Value);
+        Assert.Equal(ofLastRelease, (await Posts.FindPageAsync(before, ByScore.All(), 3)).Next);
     }
 
     [Fact]
@@ -141,9 +148,13 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
         }
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Posts.ListPageAsync(_store, 0));
-        Assert.Throws<ArgumentException>(() => ByScore.All().And(ByTitle.All()));
-        Assert.Throws<ArgumentException>(() => ByTag.Is("a").And(ByTag.Is("b")));
-        Assert.Throws<ArgumentException>(() => ByTag.Is("a").And(ByTag.StartsWith("b")));
+        Assert.Throws<ArgumentException>(() => ByScore.All().Descending().And(ByTitle.All().Descending()));
+        Assert.Throws<ArgumentException>(
+            () => ByScore.IsAnyOf(Enumerable.Range(0, 10_001).Select(number => (long)number)));
+        Assert.Throws<ArgumentNullException>(() => ByTitle.Is(null!));
+        Assert.Throws<ArgumentOutOfRangeException>(() => KvPaging.Page(0, 20));
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Posts.CountAsync(_store, ByScore.All().OrderBy(new KvIndex<Post, int>("other", _ => 0))));
     }
 
     [Fact]
@@ -167,7 +178,8 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
     {
         await Posts.PutAsync(_store, "z", new("", 0, ["x"]));
         var store = Watched(
-            request => request is Scan ? Posts.PutAsync(_store, "z", new("", 0, ["a", "x"])) : Task.Delay(0));
+            request =>
+                request is Lookup { Limit: 25 } ? Posts.PutAsync(_store, "z", new("", 0, ["a", "x"])) : Task.Delay(0));
 
         Assert.Equal("z", (await Posts.FindAsync(store, ByTag.All()).SingleAsync()).Key);
     }
@@ -196,7 +208,7 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
     {
         await FillAsync(3);
         var store = Watched(
-            request => request is Scan ? Posts.DropIndexAsync(_store, "score") : Task.CompletedTask);
+            request => request is Lookup { Limit: 25 } ? Posts.DropIndexAsync(_store, "score") : Task.CompletedTask);
 
         // An index is read at one instant, so a drop after that cannot make the result wrong.
         await Posts.FindAsync(store, ByScore.All()).FirstAsync();
@@ -221,28 +233,19 @@ public abstract class CollectionQueryTests(IKvStore? real = null)
     }
 
     [Fact]
-    public async Task A_check_names_a_changed_function_and_a_field_in_local_time()
+    public async Task A_check_names_a_changed_function()
     {
         await FillAsync(250);
         await Posts.PutAsync(_store, "newest", new("Title", 0, ["a", "b"]));
         var lower = new KvCollection<Post>(
             "posts", new KvIndex<Post, string>("title", post => post.Title?.ToLowerInvariant()), ByScore, ByTag);
-        var byDay = new KvIndex<DateTime, (int, DateTime)>("day", day => (1, day));
-        var days = new KvCollection<DateTime>("days", byDay);
-        await days.PutAsync(_store, "utc", DateTime.UnixEpoch);
 
         Assert.Empty(await Posts.CheckIndexesAsync(_store));
-        Assert.Empty(await days.CheckIndexesAsync(_store));
         Assert.StartsWith(
             "The index 'title' of 'posts' computes another field for 'newest'",
             Assert.Single(await lower.CheckIndexesAsync(_store)),
             StringComparison.Ordinal);
         Assert.Empty(await new KvCollection<Post>("posts").CheckIndexesAsync(_store));
-        byDay.Is((1, DateTime.Today));
-        Assert.StartsWith(
-            "The index 'day' of 'days' has got a DateTime in local time",
-            Assert.Single(await days.CheckIndexesAsync(_store)),
-            StringComparison.Ordinal);
     }
 
     private static (string, Post?) RandomChange(Random random) => (

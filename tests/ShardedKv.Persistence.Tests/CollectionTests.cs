@@ -1,6 +1,7 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
-using ShardedKv.TestKit;
 using ShardedKv.Testing.Journals;
+using ShardedKv.TestKit;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -130,7 +131,7 @@ public sealed class CollectionTests : DoubleSpec
     {
         await Old.PutAsync(Store, "1", new User("a", 1));
         var drops = 0;
-        var store = new After<Scan>(
+        var store = new After<Lookup>(
             Store, async () => drops += drops == 0 && await Old.DropIndexAsync(Store, "number") ? 1 : 0);
 
         await Users.BuildIndexesAsync(store);
@@ -143,7 +144,10 @@ public sealed class CollectionTests : DoubleSpec
     public async Task A_lookup_never_shows_a_value_under_a_field_that_it_no_longer_has()
     {
         await Old.PutAsync(Store, "1", new User("a", 1));
-        var store = new After<Scan>(Store, () => Old.PutAsync(Store, "1", new User("b", 1)));
+        Func<Task> change = () => Task.CompletedTask;
+        var store = new After<Lookup>(Store, () => change());
+        await Old.CountAsync(store, ByCity.All());
+        change = () => Old.PutAsync(Store, "1", new User("b", 1));
 
         Assert.All(await Old.FindAsync(store, ByCity.Is("a")).ToListAsync(), one => Assert.Equal("a", one.Value.City));
     }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Admission;
@@ -30,7 +31,7 @@ internal sealed class RepliesInTransit(ClientMemory memory)
 
     /// <summary>A reply of these kinds reports no change, so its request can be asked again.</summary>
     public static bool MayDrop(KvReply reply) =>
-        reply is Found or Scanned or Watched or ManyAnswered or EntityRecovered;
+        reply is Found or Scanned or LookedUp or Watched or ManyAnswered or EntityRecovered;
 
     public static bool IsCounted(KvReply reply) => PayloadSize.Of(reply) > UncountedBytesMax;
 

@@ -38,7 +38,7 @@ internal sealed class CollectionCare(
     public static List<HealthFinding> FindingsOf(IEnumerable<(string Collection, CollectionNote Note)> notes) =>
     [
         .. from kind in notes.GroupBy(one => one.Note.Kind)
-           let names = kind.Select(one => QuotedText.Excerpt(one.Collection)).ToList()
+           let names = kind.Select(one => QuotedText.Excerpt(one.Collection)).Distinct().ToList()
            let listed = string.Join(", ", names.Take(NamesMax))
                + (names.Count > NamesMax ? $" and {names.Count - NamesMax} more" : "")
            select kind.Key switch
@@ -47,6 +47,11 @@ internal sealed class CollectionCare(
                    "index-build-failing", HealthWords.Warning,
                    $"an index of these collections cannot be built: {listed}",
                    "'skv collections' shows the error. Correct the value, or run 'skv collection drop-index'."),
+               NoteKind.Changed => HealthWords.Finding(
+                   "index-changed", HealthWords.Warning,
+                   $"a program's lookups fail in these collections, because it has changed an index: {listed}",
+                   "'skv collections' names the index. Deploy it under a new name, or run 'skv collection drop-index', "
+                   + "after which the program builds it anew."),
                NoteKind.Duplicate => HealthWords.Finding(
                    "index-duplicate", HealthWords.Warning,
                    $"two values share a unique field in these collections: {listed}",

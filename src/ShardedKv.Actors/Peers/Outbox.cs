@@ -3,6 +3,7 @@ using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Routing;
@@ -211,7 +212,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         var item = new ReplyItem { Correlation = (ulong)reply.Correlation.Value, Body = body };
 
         // A scan's reply can be as large as many values, so it is queued as bulk.
-        if (!(reply.Reply is Scanned ? _bulk : _waiting).TryAdd(item, body.Length))
+        if (!(reply.Reply is Scanned or LookedUp ? _bulk : _waiting).TryAdd(item, body.Length))
         {
             return false;
         }

@@ -5,26 +5,26 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Drivers;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Routing;
+using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Regions;
 
 /// <summary>Answers a collection's linearizable lookups from this node's own replicas, if it has a replica of every
 /// group. The class is thread-safe.</summary>
-/// <remarks>
-/// <para>Sending a lookup to each leader, and the values back, costs more than reading them here. All lookups that
-/// arrive during one confirmation round share the next round, in which each replica confirms with its leader that it is
-/// current. The lookups are then read locally. A lookup is served only by a round that began after it arrived.</para>
-/// <para>Everything unusual is left to the region: refusals, locked keys, moving shards and slow replicas. After a slow
-/// round, no lookup waits here until a round is fast again.</para>
-/// </remarks>
+/// <remarks>Sending a lookup to each leader, and the values back, costs more than reading them here.
+/// <see cref="LookupRounds{TLookup}"/> decides when they may be read. Everything unusual is left to the region:
+/// refusals, locked keys, moving shards and slow replicas.</remarks>
+#pragma warning disable CA1001 // A semaphore whose wait handle is never used holds nothing to release.
 internal sealed class DirectLookups(DirectReads direct, RequestInstruments instruments)
+#pragma warning restore CA1001
 {
     /// <summary>The most groups for which this path is used. A cluster with more has more nodes than replicas, or its
     /// rounds are long.</summary>
@@ -33,169 +33,185 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     private const int WaitingMax = 1_024;
     private const int LookupsPerTask = 16;
 
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(250);
+    /// <summary>A lookup that needs more work, or has more rows, is read by itself so that no other waits for it.
+    /// </summary>
+    private const int ShortWorkMax = 8_000;
 
-    /// <summary>A round is abandoned after this time, because a replica that stops never answers.</summary>
-    private static readonly TimeSpan RoundIsLostAfter = TimeSpan.FromSeconds(1);
+    private const int ShortRowsMax = 101;
+
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(LookupRounds<PendingLookup>.SlowMilliseconds);
 
     private readonly Lock _gate = new();
-    private List<PendingLookup> _queued = [];
-    private Round? _running;
-    private int _waiting;
-    private volatile bool _isFast;
+    private readonly LookupRounds<PendingLookup> _rounds = new();
 
-    /// <param name="viaRegion">The fallback, which sends the lookup through the region with the time that is
+    /// <summary>Long lookups must leave disk threads for the replicas' other work.</summary>
+    private readonly SemaphoreSlim _longReads = new(Math.Clamp(Environment.ProcessorCount, 2, 8));
+
+    private int _waiting;
+
+    private static MonotonicTime Now => new(Environment.TickCount64);
+
+    /// <param name="request">A lookup, or the scan of a <see cref="LookupRange"/>.</param>
+    /// <param name="viaRegion">The fallback, which sends the request through the region with the time that is
     /// left.</param>
     /// <returns>Null if the request has to go to the region.</returns>
     public Task<KvReply>? TryAsk(
-        Scan lookup, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
+        KvRequest request, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
         CancellationToken cancellation)
     {
-        if (lookup.Tier is not ReadTier.LinearizableTier || deadline < 2 * WaitMax
+        if (request.ReadAt is not ReadTier.LinearizableTier || deadline < 2 * WaitMax
             || direct.Routes is not { Meta.Placements.Count: <= GroupsMax } routes
-            || RequestRules.Refusal(lookup, routes.Meta) is not null)
+            || RequestRules.Refusal(request, routes.Meta) is not null
+            || (request as Lookup ?? LookupRange.LookupOf((Scan)request)) is not { } lookup)
         {
             return null;
         }
 
-        var waiting = _isFast && _waiting < WaitingMax ? new PendingLookup(lookup) : null;
-        Join(waiting);
-        return waiting is null ? null : AwaitAsync(waiting, deadline, door, viaRegion, cancellation);
+        PendingLookup? waiting = null;
+        lock (_gate)
+        {
+            if (_rounds.IsFast && _waiting < WaitingMax)
+            {
+                _rounds.Add(waiting = new(lookup));
+                Interlocked.Increment(ref _waiting);
+            }
+        }
+
+        Begin();
+        return waiting is null ? null : AwaitAsync(request, waiting, deadline, door, viaRegion, cancellation);
     }
 
     private async Task<KvReply> AwaitAsync(
-        PendingLookup waiting, TimeSpan deadline, RequestDoor door, Func<TimeSpan, Task<KvReply>> viaRegion,
-        CancellationToken cancellation)
+        KvRequest request, PendingLookup waiting, TimeSpan deadline, RequestDoor door,
+        Func<TimeSpan, Task<KvReply>> viaRegion, CancellationToken cancellation)
     {
         var (arrivedAt, parent) = (Stopwatch.GetTimestamp(), Spans.Current);
         try
         {
-            if (await waiting.Task.WaitAsync(WaitMax, cancellation).ConfigureAwait(false) is { } reply)
+            var reply = await waiting.Task.WaitAsync(WaitMax, cancellation).ConfigureAwait(false);
+            reply = waiting.ConfirmedBy is { } round
+                ? await ReadLongAsync(waiting.Lookup, round, deadline / 2, cancellation).ConfigureAwait(false)
+                : reply;
+            reply = reply is not null && request is Scan ? LookupRange.ToScanned(waiting.Lookup, reply) : reply;
+            if (reply is not null)
             {
-                instruments.Answered(waiting.Lookup, door, arrivedAt, reply, shard: null);
-                RequestSpan.OfDirectRead(waiting.Lookup, door, parent, reply, place: null);
+                instruments.Answered(request, door, arrivedAt, reply, shard: null);
+                RequestSpan.OfDirectRead(request, door, parent, reply, place: null);
                 return reply;
             }
         }
         catch (TimeoutException)
         {
-            _isFast = false;
+            lock (_gate)
+            {
+                _rounds.IsFast = false;
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
         }
 
         var left = deadline - Stopwatch.GetElapsedTime(arrivedAt);
         return await viaRegion(left > WaitMax ? left : WaitMax).ConfigureAwait(false);
     }
 
-    /// <summary>Queues a lookup for the next round, and starts that round if none is running. A running round began
-    /// before the lookup arrived, so it cannot confirm it.</summary>
-    /// <param name="waiting">Null to run a round only to measure how fast it is.</param>
-    private void Join(PendingLookup? waiting)
+    /// <returns>Null if the lookup has to go to the region.</returns>
+    private async Task<KvReply?> ReadLongAsync(
+        Lookup lookup, Question round, TimeSpan timeout, CancellationToken cancellation)
     {
-        Round? begun;
-        lock (_gate)
+        var began = Stopwatch.GetTimestamp();
+        if (!await _longReads.WaitAsync(timeout, cancellation).ConfigureAwait(false))
         {
-            if (waiting is not null)
-            {
-                _queued.Add(waiting);
-                Interlocked.Increment(ref _waiting);
-            }
-
-            if (_running is { } lost && lost.Age > RoundIsLostAfter)
-            {
-                FallBackToRegion(lost.HasEnded ? [] : lost.Lookups);
-                _running = null;
-            }
-
-            begun = _running is null ? Begin() : null;
-        }
-
-        begun?.Ask();
-    }
-
-    /// <summary>Creates the next round for the queued lookups. The caller holds the lock.</summary>
-    /// <returns>Null if this node lacks an open replica of some group. The lookups then go to the region.</returns>
-    private Round? Begin()
-    {
-        var (lookups, routes) = (_queued, direct.Routes);
-        _queued = [];
-        var ports =
-            routes?.Configuration.Shards.Select(shard => shard.Group).Distinct().Select(direct.PortOf).ToArray();
-        if (ports is null || Array.Exists(ports, port => port is not { IsOpen: true }))
-        {
-            _isFast = false;
-            FallBackToRegion(lookups);
             return null;
         }
 
-        return _running = new Round(this, routes!, ports!, lookups);
+        var read = new PendingLookup(lookup);
+        round.Ports[0].OnDisk(() =>
+        {
+            try
+            {
+                Read([read], round, LookupScope.UsualWorkMax, isLast: false);
+            }
+            finally
+            {
+                _longReads.Release();
+            }
+        });
+        var left = timeout - Stopwatch.GetElapsedTime(began);
+        return await read.Task.WaitAsync(left > WaitMax ? left : WaitMax, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Ends a round, and reads its lookups if it was confirmed. The next round waits until the last of these
-    /// lookups is being read. An earlier round would cost as many messages for fewer lookups, which would then wait for
-    /// threads anyway.</summary>
-    private void End(Round round, bool isConfirmed)
+    /// <summary>Begins a round, unless one is running.</summary>
+    private void Begin()
+    {
+        var routes = direct.Routes;
+        LookupRound<PendingLookup>? round;
+        List<PendingLookup>? lost = null;
+        lock (_gate)
+        {
+            round = routes is null ? null : _rounds.Begin(routes.Configuration, Now, out lost);
+        }
+
+        lost?.ForEach(static one => one.TrySetResult(null));
+        if (round is not null)
+        {
+            new Question(this, routes!, Array.ConvertAll(round.Groups, direct.PortOf)!, round).Ask();
+        }
+    }
+
+    private void Refused(Question question)
     {
         lock (_gate)
         {
-            if (!ReferenceEquals(_running, round) || round.HasEnded)
+            if (!_rounds.Refuse(question.Round))
             {
                 return;
             }
-
-            (round.HasEnded, _isFast) = (true, isConfirmed && round.Age < WaitMax);
         }
 
-        if (!isConfirmed || round.Lookups.Count == 0)
-        {
-            FallBackToRegion(round.Lookups);
-            StartNextRound(round);
-            return;
-        }
-
-        foreach (var some in round.Lookups.Chunk(LookupsPerTask))
-        {
-            round.Ports[0].OnDisk(() =>
-            {
-                Interlocked.Add(ref _waiting, -some.Length);
-                try
-                {
-                    Read(some, round);
-                }
-                catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
-                {
-                    // The ordinary reads that follow meet the same failure, and report it.
-                    Array.ForEach(some, one => one.TrySetResult(null));
-                    StartNextRound(round);
-                }
-            });
-        }
+        question.Round.Lookups.ForEach(static one => one.TrySetResult(null));
+        Retire(question);
     }
 
-    /// <summary>Retires a round that has ended, and starts the next one if lookups are queued.</summary>
-    private void StartNextRound(Round ended)
+    private void Confirmed(Question question)
     {
-        Round? next = null;
         lock (_gate)
         {
-            if (ReferenceEquals(_running, ended))
+            if (!_rounds.Confirm(question.Round, Now))
             {
-                _running = null;
-                next = _queued.Count > 0 ? Begin() : null;
+                return;
             }
         }
 
-        next?.Ask();
+        var lookups = question.Round.Lookups;
+        foreach (var some in lookups.Chunk(LookupsPerTask))
+        {
+            question.Ports[0].OnDisk(() => Read(some, question, ShortWorkMax, isLast: some[^1] == lookups[^1]));
+        }
+
+        if (lookups.Count == 0)
+        {
+            Retire(question);
+        }
     }
 
-    /// <summary>Completes the lookups with null, which sends them to the region.</summary>
-    private void FallBackToRegion(List<PendingLookup> lookups)
+    private void Retire(Question question)
     {
-        Interlocked.Add(ref _waiting, -lookups.Count);
-        lookups.ForEach(one => one.SetResult(null));
+        lock (_gate)
+        {
+            if (!_rounds.Retire(question.Round))
+            {
+                return;
+            }
+        }
+
+        Begin();
     }
 
-    /// <summary>Reads a batch of lookups from one snapshot of each group.</summary>
-    private void Read(PendingLookup[] lookups, Round round)
+    /// <summary>Reads some lookups of a confirmed round from one snapshot of each group.</summary>
+    /// <param name="isLast">They end the round.</param>
+    private void Read(PendingLookup[] lookups, Question round, int workMax, bool isLast)
     {
         List<HeldStore> stores = new(round.Ports.Length);
         try
@@ -207,13 +223,22 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
                 : null;
             foreach (var one in lookups)
             {
-                if (one == round.Lookups[^1])
+                if (isLast && one == lookups[^1])
                 {
-                    StartNextRound(round);
+                    Retire(round);
                 }
 
-                one.SetResult(local?.Read(one.Lookup));
+                var isLong = workMax == ShortWorkMax && one.Lookup.Limit > ShortRowsMax;
+                var page = isLong ? null : local?.Read(one.Lookup, workMax, out isLong);
+                one.ConfirmedBy = isLong && workMax == ShortWorkMax ? round : null;
+                one.TrySetResult(page);
             }
+        }
+        catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
+        {
+            // The ordinary reads that follow meet the same failure, and report it.
+            Array.ForEach(lookups, static one => one.TrySetResult(null));
+            Retire(round);
         }
         finally
         {
@@ -222,40 +247,36 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
     }
 
     /// <summary>Holds a lookup that waits for a round. Its result is null if it has to go to the region.</summary>
-    private sealed class PendingLookup(Scan lookup)
+    private sealed class PendingLookup(Lookup lookup)
         : TaskCompletionSource<KvReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public Scan Lookup => lookup;
+        public Lookup Lookup => lookup;
+
+        /// <summary>Set if it has turned out to be long, and has yet to be read by itself.</summary>
+        public Question? ConfirmedBy { get; set; }
     }
 
-    /// <summary>Asks every replica to confirm that it is current, and counts the confirmations. All replicas get this
-    /// same instance.</summary>
-    private sealed record Round(DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, List<PendingLookup> Lookups)
+    /// <summary>Asks every replica to confirm that it is current. All replicas get this same instance.</summary>
+    private sealed record Question(
+        DirectLookups Owner, RoutingView Routes, ReadPort[] Ports, LookupRound<PendingLookup> Round)
         : StateQuestion(ReadMode.Forwarded), INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        private readonly long _beganAt = Stopwatch.GetTimestamp();
-        private int _confirmed;
-
-        public bool HasEnded { get; set; }
-
-        public TimeSpan Age => Stopwatch.GetElapsedTime(_beganAt);
-
         /// <summary>Sends the question to the replicas. They run on this thread, so their messages to one node leave in
         /// one frame.</summary>
         public void Ask()
         {
+            if (Array.Exists(Ports, static port => port is not { IsOpen: true }))
+            {
+                Owner.Refused(this);
+                return;
+            }
+
             using var stretch = RequestThreads.Begin();
             Array.ForEach(Ports, port => port.Ask(this));
         }
 
-        public override void Answer()
-        {
-            if (Interlocked.Increment(ref _confirmed) == Ports.Length)
-            {
-                Owner.End(this, isConfirmed: true);
-            }
-        }
+        public override void Answer() => Owner.Confirmed(this);
 
-        public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Owner.End(this, isConfirmed: false);
+        public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Owner.Refused(this);
     }
 }

@@ -6,6 +6,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Time;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Routing;
@@ -114,7 +115,7 @@ internal sealed class RegionPartitions
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations,
         CancellationToken cancellation) => Direct.TryAsk(request, door)
-        ?? (request is Scan { IsShortLookup: true } lookup ? TryLookUp(lookup, deadline, door, cancellation) : null)
+        ?? (request is Lookup or Scan { IsLookup: true } ? TryLookUp(request, deadline, door, cancellation) : null)
         ?? _inboxes[PartitionOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
 
     /// <summary>Notes how many requests are in progress at one partition.</summary>
@@ -134,7 +135,7 @@ internal sealed class RegionPartitions
     }
 
     private Task<KvReply>? TryLookUp(
-        Scan lookup, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
+        KvRequest lookup, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
         Direct.Lookups.TryAsk(
             lookup,
             deadline,

@@ -6,6 +6,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -190,7 +191,11 @@ internal sealed class KeyReader(
         }
         catch (Exception failed)
         {
-            log.Error(failed, "Group {0}: reading the store failed", spec.Group);
+            // A long read can outlast its replica.
+            var isClosed =
+                failed is ObjectDisposedException or StoreException { Failure: StoreFailure.SnapshotExpired };
+            log.Log(isClosed ? LogLevel.DebugLevel
+                : LogLevel.ErrorLevel, failed, "Group {0}: reading the store failed", spec.Group);
             return [.. reads.Reads.Select(_ => new Unavailable($"reading the store failed: {failed.Message}"))];
         }
     }

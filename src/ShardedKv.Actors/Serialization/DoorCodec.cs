@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -73,6 +74,8 @@ internal static class DoorCodec
         return Encode(reply switch
         {
             Scanned scanned => (KvReply?)Beginning(scanned, bytes.Length - room) ?? new Rejected(RejectReason.ValueBounds, $"the next key was found, {why}"),
+            LookedUp page => (KvReply?)Beginning(page, bytes.Length - room)
+                ?? new Rejected(RejectReason.ValueBounds, $"the next value was found, {why}"),
             Found => new Rejected(RejectReason.ValueBounds, $"the value was found, {why}"),
             TransactionDone { Replies: var many } when many.All(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
             ManyAnswered { Replies: var many } when many.Any(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
@@ -117,6 +120,12 @@ internal static class DoorCodec
 
         return taken == 0 ? null : scanned with { Rows = rows[..taken], Count = taken, Next = rows[taken - 1].Key };
     }
+
+    /// <inheritdoc cref="Beginning(Scanned, long)"/>
+    private static LookedUp? Beginning(LookedUp page, long excess) =>
+        Beginning(new Scanned(page.Rows, 0, null), excess) is { } shorter
+            ? page with { Rows = shorter.Rows, Next = shorter.Next }
+            : null;
 
     private static byte[] Write(KvRequest request, Wire.DoorRequest message, long room)
     {

@@ -19,6 +19,7 @@ internal static class CollectionVerbs
     {
         List(),
         Find(),
+        Count(),
         Get(),
         Put(),
         DataRepairVerb.Of("delete", RepairRoutes.DeleteValue),
@@ -32,7 +33,7 @@ internal static class CollectionVerbs
 
     private static Command List() => Listing(
         new("list", JournalRoutes.Values, "Print the values in the order of their IDs." + Lines, QueryNames.Index,
-            QueryNames.Is),
+            QueryNames.Is, QueryNames.Where, QueryNames.Total),
         _ => []);
 
     private static Command Find()
@@ -42,8 +43,45 @@ internal static class CollectionVerbs
             JournalRoutes.Values,
             "Look values up in an index. Exit code 1 if none is found." + Lines,
             QueryNames.Index,
-            QueryNames.Is);
-        var index = new Argument<string>("index") { Description = "The index's name, as 'skv collections' shows it." };
+            QueryNames.Is,
+            QueryNames.Total);
+        var lookup = AddLookup(verb);
+        return Listing(verb, arguments =>
+            lookup(arguments) is [(_, null), _] && verb.ValueOf(arguments, QueryNames.Where) is null
+                ? throw new UsageException("Name an index, or give conditions with --where.")
+                : lookup(arguments));
+    }
+
+    private static Command Count()
+    {
+        var verb = new PageVerb(new(
+            "count", JournalRoutes.Values, "Print the number of values, or of those that 'find' would print.",
+            QueryNames.Index, QueryNames.Is, QueryNames.Total, QueryNames.Offset, QueryNames.Order));
+        var lookup = AddLookup(verb.Verb);
+        verb.Verb.Command.SetAction(async (arguments, cancellation) =>
+        {
+            var page = await verb.PagesAsync(
+                    arguments, ContractJson.Types.ValuesDocument, (QueryNames.After, _ => null), cancellation,
+                    [.. lookup(arguments), (QueryNames.Total, "true"), (QueryNames.Limit, "1")])
+                .FirstAsync(cancellation).ConfigureAwait(false);
+            await Output.BytesAsync(Encoding.UTF8.GetBytes($"{page.Total}\n")).ConfigureAwait(false);
+            await WarnOfUnindexedAsync(page).ConfigureAwait(false);
+        });
+        return verb.Verb.Command;
+    }
+
+    private static Task WarnOfUnindexedAsync(ValuesDocument page) => page.Unindexed is { } ids
+        ? ErrorOutput.WarnAsync(
+            $"The application has yet to index these values, which may match too: {string.Join(", ", ids)}.")
+        : Task.CompletedTask;
+
+    private static Func<ParseResult, (string, string?)[]> AddLookup(RouteVerb verb)
+    {
+        var index = new Argument<string?>("index")
+        {
+            Description = "The index's name, as 'skv collections' shows it.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var field = new Argument<string?>("field")
         {
             Description = "Such as dave, 17, true or 2027-01-31T14:05:00Z. A tuple is a JSON list, which may leave out "
@@ -52,9 +90,9 @@ internal static class CollectionVerbs
         };
         verb.Command.Arguments.Add(index);
         verb.Command.Arguments.Add(field);
-        return Listing(verb, arguments => arguments.GetValue(index) is { Length: > 0 } name
+        return arguments => arguments.GetValue(index) is not "" and var name
             ? [(QueryNames.Index, name), (QueryNames.Is, arguments.GetValue(field))]
-            : throw new UsageException("The index's name is empty."));
+            : throw new UsageException("The index's name is empty.");
     }
 
     private static Command Listing(RouteVerb route, Func<ParseResult, (string, string?)[]> lookup)
@@ -89,10 +127,7 @@ internal static class CollectionVerbs
                     Encoding.UTF8.GetBytes(head + string.Concat(page.Values.Take(left).Select(lineOf))))
                     .ConfigureAwait(false);
                 left -= Math.Min(left, page.Values.Length);
-                await (number == 0 && page.Unindexed is { } ids
-                    ? ErrorOutput.WarnAsync($"The application has yet to index these values, which may match too: "
-                        + $"{string.Join(", ", ids)}.")
-                    : Task.CompletedTask).ConfigureAwait(false);
+                await (number == 0 ? WarnOfUnindexedAsync(page) : Task.CompletedTask).ConfigureAwait(false);
             }
 
             return left < wanted || lookup(arguments) is []

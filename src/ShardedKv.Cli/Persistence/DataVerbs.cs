@@ -99,7 +99,10 @@ internal static class DataVerbs
             item.Layout ?? "",
             MessageText.Cell(index?.Name ?? ""),
             MessageText.Cell(index?.Kind ?? ""),
-            index is null ? "" : index.Complete ? "complete" : "building",
+            index is null ? ""
+                : index.Complete ? "complete"
+                : index.Missing is { } left ? $"building, {left} {(left == 1 ? "value" : "values")} left"
+                : "building",
             MessageText.Cell($"{index?.Problem} {item.Problem}".Trim()),
         ]);
 }

@@ -144,7 +144,7 @@ internal sealed class CollectionPut<T>
         {
             if (_collection.Find(stored) is { } own)
             {
-                known.Add(new(stored, own.FieldsOf(_id, _read)));
+                known.Add(own.FieldsOf(stored, _id, _read));
             }
         }
 

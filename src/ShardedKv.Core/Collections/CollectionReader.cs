@@ -63,11 +63,11 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
     public async Task<KvPage<T>> ListPageAsync(int size, string? after, CancellationToken cancellation)
     {
-        var cursor = new PageCursor(collection.Name, Index: null);
+        var cursor = new PageCursor(collection.Name, Query: null);
         var scan = new Scan(Keys.Values) { Limit = Math.Min(size + 1, Scan.LimitMax) };
         if (cursor.PlaceIn(after) is { } last)
         {
-            scan = scan with { Range = scan.Range with { From = Keys.Value([.. last, 0]) } };
+            scan = scan with { Range = scan.Range with { From = Keys.Value([.. last.Span, 0]) } };
         }
 
         var rows = await ValuesAsync(scan, cancellation).Take(size + 1).ToListAsync(cancellation).ConfigureAwait(false);

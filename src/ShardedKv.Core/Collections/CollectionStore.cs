@@ -12,14 +12,7 @@ namespace ShardedKv.Core.Collections;
 /// their <see cref="VersionFence"/>, and a lookup names the revision that it expects.</remarks>
 internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
 {
-    /// <summary>A process that uses more collections of one store forgets all definitions, and reads them again.
-    /// </summary>
-    private const int RememberedMax = 10_000;
-
-    private static readonly ConditionalWeakTable<IKvStore, ConcurrentDictionary<Key, StoredCollection>> Known = [];
-
-    private readonly ConcurrentDictionary<Key, StoredCollection> _known =
-        Known.GetOrCreateValue(KvStore.Of(store).Whole);
+    private readonly StoreKnowledge _known = StoreKnowledge.Of(KvStore.Of(store).Whole);
 
     /// <summary>The caller's view without its prefix.</summary>
     public KvStore Whole { get; } = KvStore.Of(store).WithoutPrefix();
@@ -33,11 +26,16 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
     public CollectionStore Current => Whole.Options.Tier is null ? this : new(KvStore.LinearizableOf(Whole), keys);
 
     /// <summary>The definition that this process has read last; null if it knows none.</summary>
-    public StoredCollection? Remembered => _known.GetValueOrDefault(keys.Name);
+    public StoredCollection? Remembered => _known.Definitions.GetValueOrDefault(keys.Name);
+
+    public StoreKnowledge Known => _known;
+
+    /// <summary>Whether the cluster has certainly reached <see cref="FeatureLevels.Lookups"/>.</summary>
+    public bool HasAnsweredLookup => _known.Level.IsReached;
 
     /// <summary>Definitions and fences belong to all users of the collection, and not to the holder of a lock.
     /// </summary>
-    private KvStore Unfenced =>
+    public KvStore Unfenced =>
         Whole.Options.Fence is null ? Whole : new(Whole.Whole, Whole.Options with { Fence = null });
 
     /// <returns>Null if the store has none.</returns>
@@ -53,12 +51,8 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
             return null;
         }
 
-        if (_known.Count >= RememberedMax)
-        {
-            _known.Clear();
-        }
-
-        return _known[keys.Name] = StoredCollection.Decode(found.Value)! with { Revision = found.Revision };
+        _known.MakeRoom();
+        return _known.Definitions[keys.Name] = StoredCollection.Decode(found.Value)! with { Revision = found.Revision };
     }
 
     /// <summary>The definition by which values may be written. No shard checks a value against global indexes, so their
@@ -72,7 +66,7 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
             : definition;
     }
 
-    public void Forget() => _known.TryRemove(keys.Name, out _);
+    public void Forget() => _known.Definitions.TryRemove(keys.Name, out _);
 
     /// <summary>Changes the definition. When it returns, no shard takes a value by an older one.</summary>
     /// <param name="change">Returns its argument, or null, to leave the definition as it is.</param>
@@ -125,10 +119,36 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
     public ValueTask<KvReply?> TrySendAsync(KvRequest request, CancellationToken cancellation) =>
         TrySendAsync(Whole, request, cancellation);
 
-    /// <inheritdoc cref="TrySendAsync(KvRequest, CancellationToken)"/>
-    public async ValueTask<Scanned?> TryLookUpAsync(Scan lookup, CancellationToken cancellation)
+    public ValueTask<bool> IsBelowLookupsAsync(CancellationToken cancellation) =>
+        _known.Level.IsKnownToBeBelowAsync(Whole, cancellation);
+
+    /// <summary>Below <see cref="FeatureLevels.Lookups"/>, it sends the lookup's <see cref="LookupRange"/>.</summary>
+    /// <returns>Null if the lookup was rejected with <see cref="RejectReason.CollectionChanged"/>, or is a count that
+    /// the cluster cannot answer yet.</returns>
+    public async ValueTask<LookedUp?> TryLookUpAsync(Lookup lookup, CancellationToken cancellation)
     {
-        var page = (Scanned?)await TrySendAsync(Whole, lookup, cancellation).ConfigureAwait(false);
+        var isBelow = await IsBelowLookupsAsync(cancellation).ConfigureAwait(false);
+        LookedUp? page = null;
+        try
+        {
+            page = isBelow ? null : (LookedUp?)await TrySendAsync(Whole, lookup, cancellation).ConfigureAwait(false);
+            if (page is not null && !HasAnsweredLookup)
+            {
+                _known.Level.IsReached = true;
+            }
+        }
+        catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.FeatureLevel)
+        {
+            _known.Level.Refused();
+            isBelow = true;
+        }
+
+        if (isBelow && (lookup.Content != ScanContent.Count || lookup.Query.IsPlain)
+            && await TrySendAsync(Whole, LookupRange.ScanOf(lookup), cancellation).ConfigureAwait(false) is { } scanned)
+        {
+            page = (LookedUp)LookupRange.ToLookedUp(lookup, scanned);
+        }
+
         if (page is { Seen.IsEmpty: true } && Whole.Options.Session is not null)
         {
             // A linearizable lookup does not tell the shards' revisions, but the view's session has to cover them.
@@ -148,46 +168,6 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
             $"Others kept changing the indexes of '{Name}', or kept putting values without them, until the timeout. "
             + "Try again."),
         cancellation);
-
-    /// <summary>Lists the IDs of the values whose <see cref="Coverage"/> is wanted, without visiting the others.
-    /// </summary>
-    public async IAsyncEnumerable<Key> IdsByCoverageAsync(
-        Func<ReadOnlySpan<byte>, bool> isWanted, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        const int idsAtOnce = 256;
-        var (from, limit, attempts) = (Array.Empty<byte>(), 1, Attempts());
-        while (await DefinitionAsync(cancellation).ConfigureAwait(false)
-            is { Layout: not CollectionLayout.Global } known)
-        {
-            var lookup = new LookupRange(keys, known.Revision, Coverage.Index);
-            var scan = new Scan(lookup.Between(from, null)) { Content = ScanContent.Keys, Limit = limit };
-            if (await TrySendAsync(scan, cancellation).ConfigureAwait(false) is not Scanned page)
-            {
-                Forget();
-                await PauseAsync(attempts, cancellation).ConfigureAwait(false);
-                continue;
-            }
-
-            foreach (var place in page.Rows.Select(row => lookup.PlaceOf(row.Key)))
-            {
-                if (isWanted(IndexPlace.FieldOf(place.Span)))
-                {
-                    yield return Key.Of(IndexPlace.IdOf(place.Span));
-                }
-            }
-
-            if (page.Next is not { } next)
-            {
-                yield break;
-            }
-
-            var last = lookup.PlaceOf(next).Span.ToArray();
-            var coverage = IndexPlace.FieldOf(last).ToArray();
-            (from, limit) =
-                (FieldEncoding.Behind(isWanted(coverage) ? last : coverage), isWanted(coverage) ? idsAtOnce : 1);
-            attempts = Attempts();
-        }
-    }
 
     /// <param name="scan">A scan of <see cref="CollectionKeys.Values"/>.</param>
     public IAsyncEnumerable<ValueOfId> ValuesAsync(Scan scan, CancellationToken cancellation)

@@ -18,7 +18,7 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
     {
         if (known.Sum(one => one.Fields.Count) is > StoredValue.EntriesMax and var entries)
         {
-            var (index, fields) = known.MaxBy(one => one.Fields.Count);
+            var (index, fields, _) = known.MaxBy(one => one.Fields.Count);
             throw new KvIndexException(
                 index.Name,
                 $"The value '{TextKeys.Excerpt(id)}' of '{store.Name}' needs {entries} index entries, "
@@ -107,7 +107,7 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
         known.Count == definition.Indexes.Length ? [] :
         [
             .. from index in definition.Indexes
-               where index.IsUnique && !known.Any(one => one.Index == index)
+               where index.IsUnique && !known.Any(one => one.Index.Number == index.Number)
                from entry in before.Entries
                where StoredValue.NumberOf(entry) == index.Number
                select entry,
@@ -134,14 +134,14 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
             return;
         }
 
-        foreach (var (index, entry) in wanted)
+        foreach (var (index, entry) in wanted.Where(one => definition.Find(one.Index.Name)?.Number == one.Index.Number))
         {
             var field = entry.Span[sizeof(int)..].ToArray();
-            var pages = new IndexPages(current, definition, index, field, FieldEncoding.Behind(field));
+            var pages = IndexPages.Of(current, definition, index, field, FieldEncoding.Behind(field));
             Key? after = null;
             do
             {
-                var page = await pages.ReadAsync(after, descending: false, RivalsAtOnce, cancellation)
+                var page = await pages.ReadAsync(after, RivalsAtOnce, offset: 0, hasRepeats: true, cancellation)
                     .ConfigureAwait(false);
                 foreach (var rival in page?.Entries.Where(one => one.Id != id) ?? [])
                 {

@@ -16,6 +16,15 @@ internal static class FieldEncoding
     public const int DecimalBytes = 24;
     public const int IntegerBytes = 9;
 
+    /// <summary>Stands for a null in a tuple. Only a Guid can begin with 0xFF, and no valid one has seven of them, so
+    /// null comes last.</summary>
+    public static ReadOnlySpan<byte> NullItem =>
+        [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFC];
+
+    /// <summary>The field of a value that has no other in an index.</summary>
+    public static ReadOnlySpan<byte> NoField =>
+        [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFD];
+
     /// <summary>A name that types share if their encodings are the same.</summary>
     /// <exception cref="ArgumentException">The type cannot be indexed.</exception>
     public static string KindOf(Type type) => Type.GetTypeCode(type) switch
@@ -36,29 +45,46 @@ internal static class FieldEncoding
             + "date, a time, or a tuple of these."),
     };
 
-    /// <returns>Null if the field, or an item of its tuple, is null.</returns>
-    public static byte[]? Encode(object? field) => field switch
+    /// <summary>Whether a field of the type, or an item of its tuple, can be null.</summary>
+    public static bool MayBeNull(Type type) =>
+        !type.IsValueType || Nullable.GetUnderlyingType(type) is not null || HasNullItems(type);
+
+    /// <summary>Whether the type is a tuple with an item that can be null.</summary>
+    public static bool HasNullItems(Type type) =>
+        Array.Exists((Nullable.GetUnderlyingType(type) ?? type).GenericTypeArguments, MayBeNull);
+
+    /// <summary>Whether a field is null, or a tuple with a null in it.</summary>
+    public static bool HasNull(object? field) => field is null
+        || (field is ITuple tuple && Enumerable.Range(0, tuple.Length).Any(place => HasNull(tuple[place])));
+
+    /// <summary>Whether a time could be equal to another in .NET, which compares what the clock shows, and yet be
+    /// another instant.</summary>
+    public static bool IsAmbiguous(DateTime time, TimeZoneInfo local) =>
+        time.Kind == DateTimeKind.Local && (local.BaseUtcOffset != TimeSpan.Zero || local.SupportsDaylightSavingTime);
+
+    /// <exception cref="NotSupportedException">An index cannot have this field. The message says why.</exception>
+    public static byte[] Encode(object? field) => field switch
     {
-        null => null,
+        null => [.. NullItem],
         string text => OfText(text),
         float number => OfReal(number),
         double number => OfReal(number),
         decimal number => OfDecimal(number),
-        DateTime time => OfInteger((time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time).Ticks),
+        DateTime time when IsAmbiguous(time, TimeZoneInfo.Local) => throw new NotSupportedException(
+            "a DateTime in local time, which .NET compares without its time zone. Call ToUniversalTime() in the "
+            + "index's function and in its queries, which keeps the stored entries. A DateTimeOffset needs no "
+            + "such call."),
+        DateTime time => OfInteger(time.Ticks),
         DateTimeOffset time => OfInteger(time.UtcTicks),
         TimeSpan time => OfInteger(time.Ticks),
         TimeOnly time => OfInteger(time.Ticks),
         DateOnly date => OfInteger(date.DayNumber),
-        Guid id => id.ToByteArray(bigEndian: true),
-        ITuple tuple => OfTuple([.. Enumerable.Range(0, tuple.Length).Select(place => Encode(tuple[place]))]),
+        Guid id => OfGuid(id),
+        ITuple tuple => [.. Enumerable.Range(0, tuple.Length).SelectMany(place => Encode(tuple[place]))],
         int number => OfInteger(number),
         long number => OfInteger(number),
         _ => OfInteger((Int128)Convert.ToDecimal(field, CultureInfo.InvariantCulture)),
     };
-
-    /// <summary>Such a time is encoded as its instant, whereas .NET compares what the clock shows.</summary>
-    public static bool HasLocalTime(object? field) => field is DateTime { Kind: DateTimeKind.Local }
-        || (field is ITuple tuple && Enumerable.Range(0, tuple.Length).Any(place => HasLocalTime(tuple[place])));
 
     /// <summary>No stored field is longer than the limit, so the bytes beyond it change no comparison.</summary>
     public static byte[] AsBound(byte[] field) => field[..Math.Min(field.Length, BytesMax)];
@@ -67,8 +93,10 @@ internal static class FieldEncoding
     /// text can follow there, and neither has the byte 0xFF.</summary>
     public static byte[] Behind(byte[] bound) => [.. bound, 0xFF];
 
-    private static byte[]? OfTuple(byte[]?[] items) =>
-        Array.Exists(items, item => item is null) ? null : [.. items.SelectMany(item => item!)];
+    private static byte[] OfGuid(Guid id) =>
+        id.ToByteArray(bigEndian: true) is var bytes && !bytes.SequenceEqual(NullItem) && !bytes.SequenceEqual(NoField)
+            ? bytes
+            : throw new NotSupportedException($"the Guid {id}, which stands for null there.");
 
     /// <summary>UTF-8 has no byte 0xFF, so adding one frees the zero for the end.</summary>
     private static byte[] OfText(string text)
@@ -101,4 +129,10 @@ internal static class FieldEncoding
         var scaled = digits * BigInteger.Pow(10, DecimalScaleMax - number.Scale);
         return (scaled + (BigInteger.One << ((8 * DecimalBytes) - 1))).ToByteArray(isUnsigned: true, isBigEndian: true);
     }
+}
+
+/// <param name="HasNull">It is <see cref="FieldEncoding.NoField"/>, or a tuple with a null in it.</param>
+internal readonly record struct EncodedField(byte[] Bytes, bool HasNull)
+{
+    public static EncodedField None => new([.. FieldEncoding.NoField], HasNull: true);
 }

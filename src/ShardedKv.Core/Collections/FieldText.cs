@@ -26,7 +26,7 @@ internal static class FieldText
     /// <summary>Encodes a field, or the first items of a tuple.</summary>
     /// <param name="isBeginning">The text is only the beginning of a string.</param>
     /// <exception cref="ArgumentException">The text is no such field.</exception>
-    public static byte[] Parse(StoredIndex index, string text, bool isBeginning = false)
+    public static ParsedField Parse(StoredIndex index, string text, bool isBeginning = false)
     {
         var kinds = KindsOf(index);
         var items = kinds.Length > 1 && text.StartsWith('[') ? ItemsOf(text) : [text];
@@ -35,32 +35,47 @@ internal static class FieldText
             throw new ArgumentException($"A field of the index '{index.Name}' is a list of {kinds.Length} items.");
         }
 
-        if (isBeginning && kinds[items.Length - 1] != Text)
+        if (isBeginning && (kinds[items.Length - 1] != Text || items[^1] is null))
         {
             throw new ArgumentException($"Only text has a prefix, and the index '{index.Name}' is '{index.Kind}'.");
         }
 
-        byte[] bytes = [.. items.Zip(kinds, ValueOf).SelectMany(value => FieldEncoding.Encode(value)!)];
-        return FieldEncoding.AsBound(isBeginning ? bytes[..^1] : bytes);
+        try
+        {
+            byte[] bytes = [.. items.Zip(kinds, ValueOf).SelectMany(FieldEncoding.Encode)];
+            return new(
+                FieldEncoding.AsBound(isBeginning ? bytes[..^1] : bytes), items.Contains(null),
+                IsWhole: !isBeginning && items.Length == kinds.Length);
+        }
+        catch (NotSupportedException refusal)
+        {
+            throw new ArgumentException($"The index '{index.Name}' cannot take {refusal.Message}", refusal);
+        }
     }
+
+    /// <returns>Null for JSON's null.</returns>
+    public static string? TextOf(JsonElement field) =>
+        field.ValueKind is JsonValueKind.String or JsonValueKind.Null ? field.GetString() : field.GetRawText();
 
     /// <summary>Bytes that are no such field are shown in hexadecimal.</summary>
     public static string Format(StoredIndex index, ReadOnlySpan<byte> field)
     {
         var kinds = KindsOf(index);
-        var (items, at) = (new List<string>(), 0);
+        var (items, at) = (new List<string?>(), 0);
         try
         {
             foreach (var kind in kinds)
             {
+                var isNull = field[at..].StartsWith(FieldEncoding.NullItem);
                 var length = kind switch
                 {
+                    _ when isNull => FieldEncoding.NullItem.Length,
                     Text => field[at..].IndexOf((byte)0) + 1,
                     "guid" => 16,
                     "decimal" => FieldEncoding.DecimalBytes,
                     _ => FieldEncoding.IntegerBytes,
                 };
-                items.Add(TextOf(kind, field.Slice(at, length)));
+                items.Add(isNull ? null : TextOf(kind, field.Slice(at, length)));
                 at += length;
             }
         }
@@ -69,10 +84,10 @@ internal static class FieldText
             return Convert.ToHexStringLower(field);
         }
 
-        return items is [var only] ? only : $"[{string.Join(',', items.Zip(kinds, InList))}]";
+        return items is [{ } only] ? only : $"[{string.Join(',', items.Zip(kinds, InList))}]";
 
-        static string InList(string item, string kind) => kind is "integer" or "decimal"
-            ? item
+        static string InList(string? item, string kind) => item is null || kind is "integer" or "decimal"
+            ? item ?? "null"
             : $"\"{JsonEncodedText.Encode(item, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
     }
 
@@ -80,16 +95,12 @@ internal static class FieldText
     private static string[] KindsOf(StoredIndex index) =>
         index.Kind.Split(' ')[^1].Split(['(', ',', ')'], StringSplitOptions.RemoveEmptyEntries);
 
-    private static string[] ItemsOf(string list)
+    private static string?[] ItemsOf(string list)
     {
         try
         {
             using var json = JsonDocument.Parse(list);
-            return
-            [
-                .. json.RootElement.EnumerateArray()
-                    .Select(item => item.ValueKind == JsonValueKind.String ? item.GetString()! : item.GetRawText()),
-            ];
+            return [.. json.RootElement.EnumerateArray().Select(TextOf)];
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
@@ -97,8 +108,9 @@ internal static class FieldText
         }
     }
 
-    private static object ValueOf(string text, string kind) => kind switch
+    private static object? ValueOf(string? text, string kind) => kind switch
     {
+        _ when text is null => null,
         Text => text,
         "integer" when bool.TryParse(text, out var truth) => truth,
         "integer" when long.TryParse(text, NumberStyles.Integer, Plain, out var number) => number,
@@ -156,3 +168,6 @@ internal static class FieldText
         return $"{(scaled.Sign < 0 ? "-" : "")}{digits[..^scale]}.{digits[^scale..]}".TrimEnd('0').TrimEnd('.');
     }
 }
+
+/// <param name="IsWhole">It is a field, and not only the beginning of one.</param>
+internal readonly record struct ParsedField(byte[] Bytes, bool HasNull, bool IsWhole);

@@ -20,7 +20,6 @@ public sealed class KvCollection<T>
 
     private const int NameBytesMax = 256;
     private const int IdBytesMax = 1_024;
-    private const int PageSizeMax = 10_000;
 
     private readonly Key _name;
 
@@ -181,11 +180,11 @@ public sealed class KvCollection<T>
     /// <exception cref="ArgumentException"><paramref name="after"/> is not such a cursor.</exception>
     public Task<KvPage<T>> ListPageAsync(
         IKvStore store, int size, string? after = null, CancellationToken cancellation = default) =>
-        ReaderOf(store).ListPageAsync(CheckedSize(size), after, cancellation);
+        ReaderOf(store).ListPageAsync(new KvPaging(size).Size, after, cancellation);
 
     /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)"/>
     public Task<KvPage<T>> ListPageAsync(KvTransaction transaction, int size, string? after = null) =>
-        ReaderIn(transaction).ListPageAsync(CheckedSize(size), after, transaction.Cancellation);
+        ReaderIn(transaction).ListPageAsync(new KvPaging(size).Size, after, transaction.Cancellation);
 
     /// <summary>
     /// Lists the values that match a query, in the order of its index. Each matched when it was read. One whose field
@@ -206,17 +205,32 @@ public sealed class KvCollection<T>
 
     /// <summary>Reads one page of the values that match a query. It costs the same wherever it begins.</summary>
     /// <remarks>A page begins behind the place of the previous one's last value, even if that has been changed or
-    /// deleted. A value whose fields in the index change between two pages can be in both, or in neither.</remarks>
+    /// deleted. A value whose sort field changes between two pages can be in both, or in neither.</remarks>
     /// <inheritdoc cref="ListPageAsync(IKvStore, int, string, CancellationToken)" path="/param|/exception"/>
     /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public Task<KvPage<T>> FindPageAsync(
         IKvStore store, KvQuery<T> query, int size, string? after = null, CancellationToken cancellation = default) =>
-        LookupOf(ReaderOf(store), query).PageAsync(CheckedSize(size), after, cancellation);
+        FindPageAsync(store, query, new KvPaging(size) { After = after }, cancellation);
 
     /// <inheritdoc cref="FindPageAsync(IKvStore, KvQuery{T}, int, string, CancellationToken)"/>
     public Task<KvPage<T>> FindPageAsync(
         KvTransaction transaction, KvQuery<T> query, int size, string? after = null) =>
-        LookupOf(ReaderIn(transaction), query).PageAsync(CheckedSize(size), after, transaction.Cancellation);
+        FindPageAsync(transaction, query, new KvPaging(size) { After = after });
+
+    /// <summary>Reads one page of the values that match a query, by a cursor or an offset, and their total if you ask
+    /// for it. The store skips and counts values without sending them.</summary>
+    /// <param name="paging">For example, <c>KvPaging.Page(number: 3, size: 20)</c>.</param>
+    /// <exception cref="ArgumentException">The cursor is not one of this query.</exception>
+    /// <exception cref="KvIndexException">An index was not built in time, or differs from the stored one.</exception>
+    public Task<KvPage<T>> FindPageAsync(
+        IKvStore store, KvQuery<T> query, KvPaging paging, CancellationToken cancellation = default) =>
+        LookupOf(ReaderOf(store), query)
+            .PageAsync(paging ?? throw new ArgumentNullException(nameof(paging)), cancellation);
+
+    /// <inheritdoc cref="FindPageAsync(IKvStore, KvQuery{T}, KvPaging, CancellationToken)"/>
+    public Task<KvPage<T>> FindPageAsync(KvTransaction transaction, KvQuery<T> query, KvPaging paging) =>
+        LookupOf(ReaderIn(transaction), query)
+            .PageAsync(paging ?? throw new ArgumentNullException(nameof(paging)), transaction.Cancellation);
 
     /// <summary>Counts all values. The shards are counted at different instants.</summary>
     public Task<long> CountAsync(IKvStore store, CancellationToken cancellation = default) =>
@@ -227,7 +241,6 @@ public sealed class KvCollection<T>
     /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public Task<long> CountAsync(IKvStore store, KvQuery<T> query, CancellationToken cancellation = default) =>
         LookupOf(ReaderOf(store), query).CountAsync(cancellation);
-#pragma warning restore RS0026
 
     /// <summary>Counts all values, as if the transaction's writes were committed.</summary>
     /// <remarks>The transaction is not repeated if others change the count.</remarks>
@@ -254,19 +267,24 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <exception cref="KvIndexException">A value does not fit an index, or this program lacks one.</exception>
     public Task BuildIndexesAsync(IKvStore store, CancellationToken cancellation = default) =>
-        new IndexBuild<T>(this, In(store)).RunAsync(cancellation);
+        BuildIndexesAsync(store, progress: null, cancellation);
+
+    /// <inheritdoc cref="BuildIndexesAsync(IKvStore, CancellationToken)"/>
+    /// <param name="progress">Gets the number of values that this call has indexed, after each step.</param>
+    public Task BuildIndexesAsync(
+        IKvStore store, IProgress<long>? progress, CancellationToken cancellation = default) =>
+        new IndexBuild<T>(this, In(store), progress).RunAsync(cancellation);
 
     /// <summary>
-    /// Computes the fields of up to 200 stored values again, to notice an index whose function has changed, or that
-    /// gets times in local time. It also names the stored indexes because of which this program cannot put.
-    /// <c>WithCollection</c> does this at the start, and logs the warnings.
+    /// Computes the fields of all stored values again, to notice an index whose function or enum has changed. Its
+    /// lookups then throw. A large collection is read only once for each build of your program. It also names the
+    /// stored indexes because of which this program cannot put. <c>WithCollection</c> does this in the background.
     /// </summary>
     /// <returns>Warnings that name the index and the remedy. There are none if nothing was noticed.</returns>
-    public async Task<IReadOnlyList<string>> CheckIndexesAsync(IKvStore store, CancellationToken cancellation = default)
-    {
-        var check = new IndexCheck<T>(this, store);
-        return [.. await check.SampleAsync(cancellation).ConfigureAwait(false), .. check.LocalTimes()];
-    }
+    public async Task<IReadOnlyList<string>> CheckIndexesAsync(
+        IKvStore store, CancellationToken cancellation = default) =>
+        await new IndexCheck<T>(this, In(store).Current).CheckAllAsync(isPaced: false, cancellation)
+            .ConfigureAwait(false);
 
     /// <summary>
     /// Removes an index and its entries from the store. A program that still defines it adds it again, unless it is
@@ -274,7 +292,13 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <returns>False if the store had no such index.</returns>
     public Task<bool> DropIndexAsync(IKvStore store, string name, CancellationToken cancellation = default) =>
-        new CollectionChanges(In(store)).DropIndexAsync(TextKeys.CheckedName(name, "an index"), cancellation);
+        DropIndexAsync(store, name, progress: null, cancellation);
+
+    /// <inheritdoc cref="DropIndexAsync(IKvStore, string, CancellationToken)"/>
+    /// <param name="progress">Gets the number of values and unique entries that are done, after each step.</param>
+    public Task<bool> DropIndexAsync(
+        IKvStore store, string name, IProgress<long>? progress, CancellationToken cancellation = default) =>
+        new CollectionChanges(In(store), progress).DropIndexAsync(TextKeys.CheckedName(name, "an index"), cancellation);
 
     /// <summary>
     /// Deletes all values and indexes. Puts are refused until it ends, and a later one creates the collection anew.
@@ -282,7 +306,13 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <returns>False if the store had no such collection.</returns>
     public Task<bool> DropAsync(IKvStore store, CancellationToken cancellation = default) =>
-        new CollectionChanges(In(store)).DropAsync(cancellation);
+        DropAsync(store, progress: null, cancellation);
+
+    /// <inheritdoc cref="DropAsync(IKvStore, CancellationToken)"/>
+    /// <param name="progress">Gets the number of values and unique entries that are deleted, after each step.</param>
+    public Task<bool> DropAsync(IKvStore store, IProgress<long>? progress, CancellationToken cancellation = default) =>
+        new CollectionChanges(In(store), progress).DropAsync(cancellation);
+#pragma warning restore RS0026
 
     /// <summary>
     /// Completes when the collection has local indexes. The store migrates a collection with global indexes by itself,
@@ -295,107 +325,7 @@ public sealed class KvCollection<T>
     internal CollectionStore In(IKvStore store) =>
         new(store, new(KvStore.Of(store).Options.Prefix?.Add(_name) ?? _name));
 
-    /// <returns>This program's definition of a stored index; null if it has none.</returns>
-    /// <exception cref="KvIndexException">It defines the index differently.</exception>
-    internal KvIndex<T>? Find(StoredIndex stored) =>
-        Find(stored.Name) is var own && (own is null || own.Kind == stored.Kind)
-            ? own
-            : throw new KvIndexException(
-                stored.Name,
-                $"The index '{stored.Name}' of '{Name}' is stored as '{stored.Kind}', but this program defines it as "
-                + $"'{own.Kind}'. Add the changed index under a new name, and drop the old one.");
-
-    /// <summary>Checks that this program may put values although it may lack the index.</summary>
-    /// <exception cref="KvIndexException">It may not.</exception>
-    internal void CheckPuts(StoredCollection definition, StoredIndex stored)
-    {
-        if (Find(stored) is null && definition.IsGlobal(stored))
-        {
-            throw new KvIndexException(
-                stored.Name,
-                $"The collection '{Name}' has the {(stored.IsUnique ? "unique " : "")}index '{stored.Name}', which "
-                + "this program does not define, so its puts are refused. Use a version that defines it, or drop the "
-                + "index with DropIndexAsync or 'skv collection drop-index'."
-                + (stored.IsUnique ? "" : " Such puts are taken once the store has migrated the collection."));
-        }
-    }
-
-    /// <summary>Whether this program can put by a definition as it is.</summary>
-    internal bool Fits(StoredCollection definition)
-    {
-        foreach (var stored in definition.Indexes)
-        {
-            if (Find(stored.Name) is { } own ? own.Kind != stored.Kind : definition.IsGlobal(stored))
-            {
-                return false;
-            }
-        }
-
-        return definition.Layout is CollectionLayout.Local or CollectionLayout.Migrating
-            && Indexes.All(own => own.IsOptional || definition.Find(own.Name) is not null);
-    }
-
-    /// <summary>The stored definition with this program's new indexes. It is the same object if there are none.
-    /// </summary>
-    /// <param name="isEmpty">The collection has no values, so new indexes are complete.</param>
-    /// <exception cref="KvException">This program may not put.</exception>
-    internal StoredCollection Extend(StoredCollection stored, bool isEmpty = false)
-    {
-        if (stored.Layout == CollectionLayout.Dropping)
-        {
-            throw new KvConflictException(
-                $"The collection '{Name}' is being dropped. If that was interrupted, drop it again to finish.");
-        }
-
-        foreach (var index in stored.Indexes)
-        {
-            CheckPuts(stored, index);
-        }
-
-        return Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null).Aggregate(
-            stored,
-            (next, own) => next.Indexes.Length < StoredCollection.IndexesMax
-                ? next.With(own.Name, own.Kind, isComplete: isEmpty)
-                : throw new KvIndexException(
-                    own.Name,
-                    $"The index '{own.Name}' cannot be added, because '{Name}' has {StoredCollection.IndexesMax} in "
-                    + "the store. Drop those that are no longer used. 'skv collections' lists them."));
-    }
-
-    /// <param name="only">Leaves out the fields that do not match, which may then be too long for the index.</param>
-    /// <returns>The fields of a stored value; null if this program lacks the index.</returns>
-    internal List<Key>? Compute(
-        CollectionStore store, StoredIndex index, Key id, StoredValue value, KvQuery<T>? only = null)
-    {
-        try
-        {
-            return Find(index)?.FieldsOf(id, store.Whole.Options.Serializer.Decode<T>(id, value.Payload), only);
-        }
-        catch (Exception failure) when (failure is not (KvIndexException or OutOfMemoryException))
-        {
-            throw new KvValueException(
-                $"The index '{index.Name}' of '{Name}' cannot compute the field of '{TextKeys.Excerpt(id)}': "
-                + failure.Message,
-                failure);
-        }
-    }
-
-    internal string ChangedFunction(string index, Key id) =>
-        $"The index '{index}' of '{Name}' computes another field for '{TextKeys.Excerpt(id)}' than it has stored. Add "
-        + "a changed index under a new name.";
-
-    private static int CheckedSize(int size) => size is >= 1 and <= PageSizeMax
-        ? size
-        : throw new ArgumentOutOfRangeException(nameof(size), size, $"A page must have 1 to {PageSizeMax} values.");
-
-    private static Key IdOf(string id) => Checked(id, IdBytesMax, "An ID");
-
-    private static Key Checked(string text, int bytesMax, string what) =>
-        TextKeys.Strict.GetBytes(text ?? "") is var bytes && bytes.Length > 0 && bytes.Length <= bytesMax
-            ? Key.Of(bytes)
-            : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
-
-    private KvIndex<T>? Find(string name)
+    internal KvIndex<T>? Find(string name)
     {
         foreach (var own in Indexes)
         {
@@ -408,15 +338,28 @@ public sealed class KvCollection<T>
         return null;
     }
 
+    private static Key IdOf(string id) => Checked(id, IdBytesMax, "An ID");
+
+    private static Key Checked(string text, int bytesMax, string what) =>
+        TextKeys.Strict.GetBytes(text ?? "") is var bytes && bytes.Length > 0 && bytes.Length <= bytesMax
+            ? Key.Of(bytes)
+            : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
+
     private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query) => new(this, reader, Checked(query));
 
-    private KvQuery<T> Checked(KvQuery<T> query)
+    private FieldQuery Checked(KvQuery<T> query)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return Find(query.Index.Name) is not null
-            ? query
-            : throw new ArgumentException(
-                $"The collection '{Name}' was created without the index '{query.Index.Name}'.", nameof(query));
+        foreach (var (index, _) in query.Fields.Conditions)
+        {
+            if (Find(index.Name)?.Kind != index.Kind)
+            {
+                throw new ArgumentException(
+                    $"The collection '{Name}' was created without the index '{index.Name}'.", nameof(query));
+            }
+        }
+
+        return query.Fields.Checked();
     }
 
     private CollectionReader<T> ReaderOf(IKvStore store) => new(this, store, KvTransaction.Ambient);

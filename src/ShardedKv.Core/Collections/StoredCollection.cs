@@ -35,6 +35,24 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
 {
     public const string UniqueKind = "unique ";
 
+    public const string SeveralKind = "several ";
+
+    /// <summary>Whether its build has also added the entries with <see cref="NumberOfNulls"/>.</summary>
+    public bool HasNulls { get; init; }
+
+    /// <summary>Names the last build of a program that has computed the same fields for all values.</summary>
+    public string CheckedBy { get; init; } = "";
+
+    /// <summary>Begins the entries whose field is or has a null. They are never global, so they never conflict.
+    /// </summary>
+    /// <remarks>To a release that knows no such entries, they are another index, which it lacks. So its lookups do not
+    /// meet them, and the values that it puts are known to be uncovered.</remarks>
+    public int NumberOfNulls => ~Number;
+
+    public bool HasSeveral => Kind.Contains(SeveralKind, StringComparison.Ordinal);
+
+    public bool IsOfTuples => Kind.EndsWith(')');
+
     public bool IsUnique => Kind.StartsWith(UniqueKind, StringComparison.Ordinal);
 
     public Key GlobalEntryOf(ReadOnlySpan<byte> field, ReadOnlySpan<byte> id) =>
@@ -42,7 +60,8 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
 }
 
 /// <summary>The definition of a collection. It is stored as text: a line with the format, the next number, the layout
-/// and the version, and a line for each index. Format 1 has neither a layout nor a version.</summary>
+/// and the version, and a line for each index. Format 1 has neither a layout nor a version. Readers ignore what they
+/// do not know at the end of an index's line, and writers drop it.</summary>
 internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredIndex> Indexes)
 {
     /// <summary>Twice what a program can define, so that two programs can have quite different indexes.</summary>
@@ -84,10 +103,25 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
 
         StoredCollection Read(string next) => new(NumberOf(next), [.. lines.Skip(1).Select(IndexOf)]);
         static int NumberOf(string text) => int.Parse(text, CultureInfo.InvariantCulture);
-        static StoredIndex IndexOf(string[] line) => new(NumberOf(line[0]), line[1], line[2], bool.Parse(line[3]));
+        static StoredIndex IndexOf(string[] line) => new(NumberOf(line[0]), line[1], line[2], bool.Parse(line[3]))
+        {
+            HasNulls = line.ElementAtOrDefault(4) == bool.TrueString,
+            CheckedBy = line.ElementAtOrDefault(5) ?? "",
+        };
     }
 
-    public StoredIndex? Find(string name) => Indexes.FirstOrDefault(index => index.Name == name);
+    public StoredIndex? Find(string name)
+    {
+        foreach (var index in Indexes)
+        {
+            if (index.Name == name)
+            {
+                return index;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Whether the index has entries that are keys of their own.</summary>
     public bool IsGlobal(StoredIndex index) => index.IsUnique || Layout != CollectionLayout.Local;
@@ -103,17 +137,19 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
             number = HashedNumberMin + (int)(hash % (int.MaxValue - HashedNumberMin));
         }
 
-        return this with { NextNumber = NextNumber + 1, Indexes = Indexes.Add(new(number, name, kind, isComplete)) };
+        var added = new StoredIndex(number, name, kind, isComplete) { HasNulls = isComplete };
+        return this with { NextNumber = NextNumber + 1, Indexes = Indexes.Add(added) };
 
         bool IsTaken(StoredIndex index) => index.Number == number;
     }
 
-    /// <returns>The same object if it has none of these indexes, or they are complete already.</returns>
-    public StoredCollection WithComplete(IEnumerable<StoredIndex> built) => built
-        .Where(index => !index.IsComplete && Indexes.Contains(index))
-        .Aggregate(
-            this,
-            (next, index) => next with { Indexes = next.Indexes.Replace(index, index with { IsComplete = true }) });
+    /// <summary>Changes the indexes that have the numbers of these.</summary>
+    /// <returns>The same object if that changes nothing.</returns>
+    public StoredCollection WithChanged(IEnumerable<StoredIndex> some, Func<StoredIndex, StoredIndex> change) =>
+        Indexes.Select(index => some.Any(one => one.Number == index.Number) ? change(index) : index).ToImmutableArray()
+            is var changed && !changed.SequenceEqual(Indexes)
+            ? this with { Indexes = changed }
+            : this;
 
     /// <returns>The same object unless its layout is <see cref="CollectionLayout.Global"/>.</returns>
     public StoredCollection BeginMigration() =>
@@ -130,7 +166,8 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
     public byte[] Encode()
     {
         var head = $"2\t{NextNumber}\t{Layout}\t{Version}";
-        var lines = Indexes.Select(index => $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}");
+        var lines = Indexes.Select(index =>
+            $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}\t{index.HasNulls}\t{index.CheckedBy}");
         return Encoding.UTF8.GetBytes(head + string.Concat(lines));
     }
 }

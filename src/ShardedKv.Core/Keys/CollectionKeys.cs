@@ -50,6 +50,10 @@ internal sealed class CollectionKeys(Key name)
     /// <returns>The name of the collection whose note this is; null for other keys.</returns>
     public static string? NameInNote(Key key) => NameAfter(Notes, key);
 
+    /// <summary>Whether the bytes can name a collection, with room for an ID in its keys.</summary>
+    public static bool IsName(ReadOnlySpan<byte> name) =>
+        !name.IsEmpty && Contents.Length + name.Length + 2 < Key.BytesMax && !name.Contains(NameEnd);
+
     /// <returns>False if this is not the key of a collection's value.</returns>
     public static bool IsValue(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> id) =>
         IsContent(key, ValueKind, out name, out id) && !id.IsEmpty && !id.Contains(NameEnd);
@@ -60,7 +64,12 @@ internal sealed class CollectionKeys(Key name)
 
     public Key Definition(int copy) => Key.Of((byte[])[.. Definitions, .. name.Span, NameEnd, (byte)copy]);
 
-    public Key Note(char kind) => Key.Of((byte[])[.. Notes, .. name.Span, NameEnd, (byte)kind]);
+    /// <summary>The notes of this collection.</summary>
+    public KeyRange OwnNotes => KeyRange.Prefix(Key.Of((byte[])[.. Notes, .. name.Span, NameEnd]));
+
+    /// <param name="index">Empty for a kind of which the collection has one note.</param>
+    public Key Note(char kind, string index = "") =>
+        Key.Of((byte[])[.. Notes, .. name.Span, NameEnd, .. Encoding.UTF8.GetBytes(index), (byte)kind]);
 
     public Key Value(ReadOnlySpan<byte> id) => Content(ValueKind, id);
 

@@ -200,6 +200,10 @@ internal static class FeatureLevels
     /// life, and a shard records when a restore or a recovery last replaced its entities.</summary>
     internal const int Entities = 57;
 
+    /// <summary>A lookup in a collection is a request of its own, with conditions on several indexes. A put of a
+    /// collection's value can name the revision that it replaces.</summary>
+    internal const int Lookups = 58;
+
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it
     /// matter only for what a stored entry means.</summary>
     internal const int Oldest = BulkRestores;
@@ -209,5 +213,5 @@ internal static class FeatureLevels
         "upgrade all nodes; if `skv health` then shows a waiting feature level, `skv raise-level` ends the wait";
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Entities;
+    public const int Known = Lookups;
 }

@@ -232,9 +232,9 @@ public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     internal override RequestType Type => RequestTypes.Put;
 
     internal override int NeededLevel =>
-        VersionFence.IsKey(Key.Span) || StoredValue.WithLocalEntries(Key.Span, Value) is not null
-            ? FeatureLevels.LocalIndexes
-            : 0;
+        StoredValue.WithLocalEntries(Key.Span, Value) is var stored && stored?.Replaces > 0 ? FeatureLevels.Lookups
+        : stored is not null || VersionFence.IsKey(Key.Span) ? FeatureLevels.LocalIndexes
+        : 0;
 
     internal override Operands Operands => new(Value, ExpiresAfter: ExpiresAfter);
 

@@ -31,7 +31,8 @@ internal static class PayloadSize
         BatchDone done => Sum(done.Replies, Of),
         TransactionDone done => Sum(done.Replies, Of),
         ManyAnswered many => Sum(many.Replies, Of),
-        Scanned scanned => Sum(scanned.Rows, static row => ItemBytes + row.Key.Memory.Length + row.Value.Length),
+        Scanned scanned => Sum(scanned.Rows, OfRow),
+        Collections.LookedUp page => Sum(page.Rows, OfRow) + Sum(page.Uncovered, OfRow),
         Watched watched => Sum(
             watched.Changes, static change => ItemBytes + change.Key.Memory.Length + (change.Value?.Length ?? 0)),
         _ => 0,
@@ -48,6 +49,8 @@ internal static class PayloadSize
 
     /// <param name="bytes">The length of all keys and values.</param>
     public static long OfItems(int count, long bytes) => ((long)ItemBytes * count) + bytes;
+
+    private static long OfRow(ScannedRow row) => ItemBytes + row.Key.Memory.Length + row.Value.Length;
 
     private static long Sum<T>(ImmutableArray<T> items, Func<T, long> sizeOf)
     {

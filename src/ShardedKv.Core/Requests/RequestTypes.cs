@@ -49,6 +49,7 @@ internal enum RequestKind
 
     WriteEntities = 33,
     RecoverEntity = 34,
+    Lookup = 35,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -140,6 +141,9 @@ internal static class RequestTypes
 
     public static readonly RequestType Scan = Declare(
         new("scan", RequestKind.Scan, FeatureLevels.Scans, Subject.Range, Access.Read), Collects);
+
+    public static readonly RequestType Lookup = Declare(
+        new("lookup", RequestKind.Lookup, FeatureLevels.Lookups, Subject.Range, Access.Read), Collects);
 
     public static readonly RequestType Watch = Declare(
         new("watch", RequestKind.Watch, FeatureLevels.Watches, Subject.Range, Access.Read), Waits);

@@ -109,7 +109,7 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     internal override long CollectedBytesMax => Content switch
     {
-        ScanContent.Values when IsLookup => Collections.LookupRange.BytesMaxOf(Limit),
+        ScanContent.Values when IsLookup => Collections.Lookup.BytesMaxOf(Limit),
         ScanContent.Values => HeldBytesMax,
         ScanContent.Keys => Math.Min(HeldBytesMax, 2L * Limit * Key.BytesMax),
         _ => 0,

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Routing;
@@ -35,7 +36,8 @@ internal sealed class OutageRules<TClient>(RouterOptions options, RoutingView ro
     /// transaction would keep the other groups' keys locked until its deadline, and a scan would keep their rows.
     /// </summary>
     public GroupId? BlockerOf(KvRequest request) =>
-        request is Scan or Transaction && SilentGroups.NeedsLeader(request) && SilentGroupOf(request) is { } group
+        request is Scan or Lookup or Transaction && SilentGroups.NeedsLeader(request)
+            && SilentGroupOf(request) is { } group
         && RequestGroups.Only(request, routes) is null
             ? group
             : null;

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
@@ -55,6 +56,7 @@ internal enum ReplyKind
     CutAnswer = 34,
     EntitiesWritten = 35,
     EntityRecovered = 36,
+    LookedUp = 37,
 }
 
 /// <summary>Encodes and decodes the replies that nodes send to each other, as <c>ReplyMessage</c> of reply.proto. The
@@ -79,16 +81,7 @@ internal static class ReplyCodec
             TransactionRefused refused => refused.Key.Memory,
             _ => default,
         };
-        var seen = reply switch
-        {
-            Scanned { Seen: { IsEmpty: false } token } => token.Encode(),
-            ManyAnswered { Seen: { IsEmpty: false } token } => token.Encode(),
-            TransactionDone { Seen: { IsEmpty: false } token } => token.Encode(),
-            RangeDeleted { Seen: { IsEmpty: false } token } => token.Encode(),
-            RangePartlyDeleted { Seen: { IsEmpty: false } token } => token.Encode(),
-            Watched { Next: { IsEmpty: false } token } => token.Encode(),
-            _ => [],
-        };
+        var seen = ((reply as Watched)?.Next ?? reply.SeenInShards) is { IsEmpty: false } token ? token.Encode() : [];
 
         var bytes = new byte[WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)kind)
             + WireWriter.SizeOfNumber(number) + WireWriter.SizeOfBytes(value.Length)
@@ -153,6 +146,7 @@ internal static class ReplyCodec
             ReplyKind.ReadOnly => new ReadOnly(Text(text)) { NodeRefusesWrites = number == 1 },
             ReplyKind.Scanned =>
                 new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = SeenOf(seen) },
+            ReplyKind.LookedUp => LookupCodec.DecodeReply(value) with { Seen = SeenOf(seen) },
             ReplyKind.ManyAnswered => new ManyAnswered(BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
             ReplyKind.Watched => new Watched(ChangesCodec.Decode(value), SeenOf(seen)),
             ReplyKind.Compacted => new Compacted(),
@@ -201,6 +195,7 @@ internal static class ReplyCodec
         ManyAnswered many => BatchCodec.Encode(many.Replies),
         ConditionFailed { Current.Value: { } value } => value,
         Scanned scanned => ScanCodec.Encode(scanned.Rows),
+        LookedUp page => LookupCodec.Encode(page),
         Watched watched => ChangesCodec.Encode(watched.Changes),
         StepDone step => step.Value,
         EntityAnswer answer => answer.Encoded,
@@ -234,6 +229,7 @@ internal static class ReplyCodec
         Restored restored => (ReplyKind.Restored, restored.Rows, null),
         ReadOnly readOnly => (ReplyKind.ReadOnly, readOnly.NodeRefusesWrites ? 1 : 0, readOnly.Reason),
         Scanned scanned => (ReplyKind.Scanned, scanned.Count, null),
+        LookedUp => (ReplyKind.LookedUp, 0, null),
         Watched => (ReplyKind.Watched, 0, null),
         Compacted => (ReplyKind.Compacted, 0, null),
         StepDone step => (ReplyKind.StepDone, step.Number, null),

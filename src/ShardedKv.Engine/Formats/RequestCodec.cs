@@ -1,9 +1,11 @@
 using System.Text;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
@@ -27,6 +29,8 @@ internal static class RequestCodec
         PutMany put => ManyCodec.Encode(put),
         Scan scan => ScanCodec.AddTo(EncodeFields(scan), scan, null, 0, []),
         ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax, part.Others),
+        Lookup lookup => WithValue(lookup, LookupCodec.Encode(lookup).Written),
+        LookupShards part => WithValue(part, part.Encode()),
         Watch watch => WatchCodec.AddTo(EncodeFields(watch), watch.Range, null, watch.From),
         PollChanges poll =>
             WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From, poll.WantsPersistence),
@@ -42,6 +46,7 @@ internal static class RequestCodec
         var request = LeadingKind(bytes) switch
         {
             RequestKind.Scan => ScanCodec.Decode(bytes),
+            RequestKind.Lookup => LookupShards.Decode(new WireFields(bytes).Bytes(3), ReadTierView.Of(bytes).ToTier()),
             RequestKind.Watch => WatchCodec.Decode(bytes),
             RequestKind.GetMany => ManyCodec.DecodeGets(bytes),
             RequestKind.PutMany => ManyCodec.DecodePuts(bytes),
@@ -93,6 +98,9 @@ internal static class RequestCodec
             ? request.WithTier(tier.ToTier())
             : request;
     }
+
+    private static byte[] WithValue(KvRequest request, ReadOnlyMemory<byte> value) =>
+        [.. EncodeFields(request), .. new WireBuilder().Bytes(3, value.Span).Written.Span];
 
     /// <summary>Encodes the fields that requests of all kinds share.</summary>
     private static byte[] EncodeFields(KvRequest request)

@@ -21,9 +21,9 @@ internal static class KeyRules
         return request.Kind switch
         {
             RequestKind.Get => Get(stored, scope),
-            RequestKind.Put when FenceRules.Refuses(stored, request.Value, shard, scope) =>
-                StoredReply.Rejected(RejectReason.CollectionChanged),
-            RequestKind.Put => Write(stored, default, request.Value.Span, expiry, shard, limits, scope),
+            RequestKind.Put => FenceRules.Admit(stored, request.Value, shard, scope) is { } value
+                ? Write(stored, default, value.Span, expiry, shard, limits, scope)
+                : StoredReply.Rejected(RejectReason.CollectionChanged),
             RequestKind.Overwrite =>
                 Write(stored, default, request.Value.Span, Previous(stored, scope).Expiry, shard, limits, scope),
             RequestKind.Append => Append(stored, request.Value.Span, shard, limits, scope),

@@ -122,9 +122,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
     {
         var scan = request.Scan;
 
-        // The values of collections never expire.
-        var isLookup = scan.IsLookup;
-        var logged = isLookup ? default : GroupRecord.LoadLogTime(snapshot);
+        var logged = GroupRecord.LoadLogTime(snapshot);
         var shards = new ListedShard[1 + request.Others.Length];
         KvReply? refusal = null;
         for (var place = 0; place < shards.Length; place++)
@@ -143,16 +141,11 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             {
                 refusal = new TooStale(null);
             }
-            else if (refusal is null && hasLocks && !isLookup && scan.View != ScanView.Locks && MustWait(scan, served))
+            else if (refusal is null && hasLocks && scan.View != ScanView.Locks && MustWait(scan, served))
             {
                 // Transactions lock keys, but never named locks.
                 refusal = LockedKeys.Refusal(served, snapshot);
             }
-        }
-
-        if (refusal is null && isLookup)
-        {
-            return LookupRange.Of(scan) is { } lookup ? LookUp(request, lookup, shards) : Rejections.NoRead;
         }
 
         if (refusal is not null || scan.View == ScanView.Keys)
@@ -165,14 +158,46 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         return listed with { Mark = KvReply.MarkOf(only.Owned.Shard, only.Revision) };
     }
 
+    /// <inheritdoc cref="Scan"/>
+    public KvReply LookUp(LookupShards request)
+    {
+        var (tier, shards) = (request.Lookup.Tier, new ListedShard[request.Shards.Length]);
+        for (var place = 0; place < shards.Length; place++)
+        {
+            if (view.ShardOf(request.Shards[place]) is not { } served)
+            {
+                return new WrongShard(view.Number);
+            }
+
+            shards[place] = WithoutTime(served);
+        }
+
+        if (Array.Exists(shards, shard => IsTooStale(tier, shard.Owned.Shard, shard.Revision)))
+        {
+            return new TooStale(null);
+        }
+
+        using var read = new IndexRead(
+            new(request.Lookup, view.Limits.Hashing), request.BytesMax, new IndexSource(shards, snapshot, Coverages!));
+        var reply = read.Read(IsCurrent(tier));
+        if (reply is not LookedUp page || tier is ReadTier.LinearizableTier)
+        {
+            return reply;
+        }
+
+        var seen = SessionToken.FromMarks(
+            shards.Select(shard => new ShardMark(shard.Owned.Shard, shard.Revision)), cluster: null);
+        return page
+            with { Mark = seen.IsEmpty ? null : seen.Marks[0], Seen = request.SpansShards ? seen : SessionToken.Empty };
+    }
+
     /// <summary>Returns all served shards with their revisions, for index lookups.</summary>
     public IndexSource AsIndexSource()
     {
         var shards = new ListedShard[view.Shards.Length];
         for (var place = 0; place < shards.Length; place++)
         {
-            var state = StateOf(view.Shards[place]);
-            shards[place] = new(view.Shards[place], state.Revision, default, default) { HasLocks = state.HasLocks };
+            shards[place] = WithoutTime(view.Shards[place]);
         }
 
         return new(shards, snapshot, Coverages!);
@@ -214,15 +239,11 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
         tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
 
-    private KvReply LookUp(ScanShard request, LookupRange lookup, ListedShard[] shards)
+    /// <summary>The values of collections never expire, so their shards need no time.</summary>
+    private ListedShard WithoutTime(OwnedShard owned)
     {
-        var reply = new IndexRead(request.Scan, lookup, request.BytesMax, new IndexSource(shards, snapshot, Coverages!))
-            .Read(view.Limits.Hashing, IsCurrent(request.Scan.Tier));
-
-        // The revisions of all shards would cost as much as several values, and few callers at that tier need them.
-        return reply is Scanned page && request.Scan.Tier is not ReadTier.LinearizableTier
-            ? ShardScan.WithMarks(request, shards, page)
-            : reply;
+        var (revision, hasLocks) = StateOf(owned);
+        return new(owned, revision, default, default) { HasLocks = hasLocks };
     }
 
     private KvReply ValueOf(Get request, OwnedShard owned, Revision revision, LogTime? lockedSince)

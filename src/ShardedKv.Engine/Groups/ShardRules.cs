@@ -1,7 +1,9 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Entities;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
@@ -26,6 +28,10 @@ internal static class ShardRules
         GetShardKeys keys => ManyReads.Read(keys, reads),
         GetMany many => ManyReads.Read(new GetShardKeys(many.Keys, many.Tier, 0), reads),
         RecoverEntity entity => reads.Recover(entity),
+        LookupShards lookup => reads.LookUp(lookup),
+        ScanShard { Scan.IsLookup: true } scan => LookupShards.Of(scan) is { } lookup
+            ? LookupRange.ToScanned(lookup.Lookup, reads.LookUp(lookup))
+            : Rejections.NoRead,
         ScanShard scan => reads.Scan(scan),
         PollChanges poll => reads.Poll(poll),
         ProbeShard probe => reads.Probe(probe),

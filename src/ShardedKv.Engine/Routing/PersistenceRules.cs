@@ -22,7 +22,8 @@ internal static class PersistenceRules
     /// <summary>A put that has a collection's version is checked by its shard, which also maintains the indexes.
     /// </summary>
     private static bool IsUnchecked(KvRequest operation) =>
-        ChangesProtectedKey(operation) && operation.NeededLevel != FeatureLevels.LocalIndexes;
+        ChangesProtectedKey(operation)
+        && operation.NeededLevel is not (FeatureLevels.LocalIndexes or FeatureLevels.Lookups);
 
     private static bool ChangesProtectedKey(KvRequest operation) =>
         operation.IsWrite && PersistenceKeys.IsProtected(operation.Key.Span);

@@ -18,7 +18,7 @@ internal static class RequestGroups
 
         if (request is Scan scan)
         {
-            return Of(LookupRange.Of(scan)?.Keys.Values ?? scan.Range, routes);
+            return Of(LookupRange.LookupOf(scan)?.Keys.Values ?? scan.Range, routes);
         }
 
         // A write's fencing token is usually checked without asking the lock's group.

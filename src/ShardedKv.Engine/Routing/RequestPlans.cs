@@ -42,6 +42,8 @@ internal static class RequestPlans
                 MayCommitInParallel = inTwoRounds,
             },
             UnfinishedTransaction left => new TransactionRecovery(left),
+            Lookup lookup => new LookupCoordinator(lookup, isScan: false),
+            Scan scan when LookupRange.LookupOf(scan) is { } lookup => new LookupCoordinator(lookup, isScan: true),
             Scan scan => new ScanCoordinator(scan),
             Watch { From: null } watch => new WatchStartCoordinator(watch),
             GetMany { IsOfOneMoment: true } get => new SnapshotReadCoordinator(get, newId),

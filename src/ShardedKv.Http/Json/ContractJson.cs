@@ -75,6 +75,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(RangeDeletedDocument))]
 [JsonSerializable(typeof(EntityCallDocument))]
 [JsonSerializable(typeof(EntityAnswerDocument))]
+[JsonSerializable(typeof(LookupDocument))]
 [JsonSerializable(typeof(LockRequestDocument))]
 [JsonSerializable(typeof(LockAnswerDocument))]
 [JsonSerializable(typeof(BreakLockDocument))]

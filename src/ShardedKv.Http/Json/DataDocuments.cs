@@ -72,6 +72,9 @@ internal sealed class IndexDocument
     [JsonRequired]
     public bool Complete { get; set; }
 
+    [Field("The number of values that it has yet to get. Absent if there are none.")]
+    public long? Missing { get; set; }
+
     [Field("What is wrong with it.")]
     public string? Problem { get; set; }
 }
@@ -85,6 +88,9 @@ internal sealed class ValuesDocument
 
     [Field("The IDs of the values that the application has yet to add to the index. They may match too.")]
     public string[]? Unindexed { get; set; }
+
+    [Field("The number of all matching values, if it was asked for. It leaves out those in `unindexed`.")]
+    public long? Total { get; set; }
 
     [Field("Pass this as `after` to get the next page. Absent on the last page.")]
     public string? Next { get; set; }

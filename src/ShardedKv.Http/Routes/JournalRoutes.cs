@@ -165,6 +165,15 @@ internal static class JournalRoutes
         Text(QueryNames.Prefix, "Only the fields or IDs that begin with this text."),
         Text(QueryNames.From, "Only this field or ID, and greater ones."),
         Text(QueryNames.To, "Only this field or ID, and smaller ones."),
+        Text(
+            QueryNames.Where,
+            "Further conditions as a JSON list. Each has an `index`, and `is`, `any`, `prefix`, `from` or `to`, as in "
+            + """`[{"index":"author","any":["ann","bea"]},{"index":"deleted","is":null}]`. The values are sorted by """
+            + "the index that is named outside of this list, or else by the first condition."),
+        new(
+            Place.Query, QueryNames.Offset, ValueForms.Int64 with { Minimum = 0 },
+            "Skip this many values before the first page. The pages that follow it by `after` skip none."),
+        Flag(QueryNames.Total, "Also count all matching values."),
         Choice(QueryNames.Order, "The order of the fields or IDs.", "ascending", "descending"),
         Flag(QueryNames.Whole, "Return whole values, and not only their first 8 KiB."), After, Limit);
 

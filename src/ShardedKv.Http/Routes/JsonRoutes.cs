@@ -235,6 +235,26 @@ internal static class JsonRoutes
         ],
     };
 
+    public static readonly HttpRoute Lookup = new("POST", "/v1/collections/lookup", Resource.Lookup, "lookUp")
+    {
+        Tag = RouteTags.Persistence,
+        Rule = RouteRule.Keys,
+        Summary = "Run a typed query for the .NET client",
+        Description = "Other programs ask the same with `GET /v1/values`.",
+        Parameters = [Parameters.Timeout, Parameters.Read, Parameters.MaxStaleness, Parameters.SessionToken],
+        Body = new(typeof(LookupDocument)) { Example = """{"content64":"CgVwb3N0cxoGCgQIARIAQAE"}""" },
+        Responses = () =>
+        [
+            new(200, "The reply.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents = [new(typeof(LookupDocument)) { Example = """{"content64":""}""" }],
+            },
+            Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused, Responses.TooLarge,
+            Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
+        ],
+    };
+
     public static readonly ImmutableArray<HttpRoute> All =
-        [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock, BreakLock, Entities];
+        [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock, BreakLock, Entities, Lookup];
 }

@@ -48,4 +48,6 @@ internal static class QueryNames
     public const string To = "to";
     public const string To64 = "to64";
     public const string Whole = "whole";
+    public const string Where = "where";
+    public const string Total = "total";
 }

@@ -13,6 +13,7 @@ internal enum Resource
     Transaction,
     DeleteRange,
     Entities,
+    Lookup,
     Lock,
     BreakLock,
     Inspection,

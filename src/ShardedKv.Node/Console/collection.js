@@ -11,7 +11,7 @@ import { signOf } from './signs.js';
 import { exportLink, restoreButton } from './transfers.js';
 import { editButton, valueOf, valuesOf } from './values.js';
 import { visibleLine, visibleName } from './visible.js';
-import { size } from './words.js';
+import { counted, size } from './words.js';
 
 /** @param {Element} target @param {URLSearchParams} query */
 export function showCollection(target, query) {
@@ -52,8 +52,9 @@ export function showCollection(target, query) {
 const indexesOf = (indexes, repair) => h('div', { class: 'stacked' }, table(indexes, index => index.name, [
   ['Index', index => visibleName(index.name), 'text'],
   column('Field', index => visibleName(index.kind), 'text'),
-  column('State', ({ complete, problem }) =>
-    [complete ? 'complete' : 'building', problem && [' ', signOf('warning'), ' ', visibleLine(problem)]], 'text'),
+  column('State', ({ complete, missing, problem }) =>
+    [complete ? 'complete' : 'building', missing && `, ${counted(missing, 'value')} left`,
+      problem && [' ', signOf('warning'), ' ', visibleLine(problem)]], 'text'),
   [h('span', { class: 'unseen' }, 'Operation'),
     index => repair('Drop…', 'drop-index', 'Drop this index?', 'Drop', { index: index.name })],
 ]));

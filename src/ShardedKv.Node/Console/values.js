@@ -4,41 +4,32 @@ import { read } from './api.js';
 import { mayUse } from './caller.js';
 import { h } from './dom.js';
 import { draftOf, dropDraft, keepDraft } from './drafts.js';
-import { actions, button, column, facts, hint, searchForm, table } from './parts.js';
+import { actions, button, column, facts, hint, table } from './parts.js';
 import { payloadOf, sizeOf } from './payload.js';
 import { drawRemote, remote } from './remote.js';
 import { repairNews, startRepair } from './repairs.js';
-import { goTo, hashOf } from './route.js';
+import { hashOf } from './route.js';
+import { parametersOf, searchIn, valueSearch } from './search.js';
 import { editable, formattedJson } from './value.js';
 import { visibleLine, visibleName } from './visible.js';
-import { size } from './words.js';
+import { counted, size } from './words.js';
 
 const pageRows = 25;
 const refreshMs = 10_000;
 const excerptLetters = 300;
 
-/** How a search is made into the parameters of a request. */
-const matches =
-  [['is', 'is'], ['prefix', 'begins with'], ['from', 'is at least'], ['to', 'is at most, greatest first']];
-
 const linkTo = (name, id) => h('a', { href: hashOf('collection', { name, id }) }, visibleName(id));
 
 /** @param {string} name @param {{name: string}[]} indexes @param {URLSearchParams} query */
 export function valuesOf(name, indexes, query) {
-  const search = { index: query.get('index') ?? '', match: query.get('match') ?? 'is', text: query.get('text') ?? '' };
-  const [after, match] = [query.get('after'), matches.find(([one]) => one === search.match)?.[0] ?? 'is'];
+  const [search, after] = [searchIn(query), query.get('after')];
   const page = remote('values', `${query}`, () => read('values', {
-    collection: name, index: search.index, [match]: search.text, order: match === 'to' ? 'descending' : null,
-    after, limit: pageRows, timeout: '3s',
+    collection: name, ...parametersOf(search), after, total: true, limit: pageRows, timeout: '3s',
   }), refreshMs);
   const shown = indexes.slice(0, 3);
   return [
-    searchForm([
-      ['Find by', 'index', search.index, [['', 'ID'], ...indexes.map(index => [index.name, index.name])]],
-      ['Comparison', 'match', match, matches],
-      ['Search for', 'text', search.text],
-    ], values => goTo(hashOf('collection', { name, ...values }))),
-    drawRemote(page, 'The values', ({ values, unindexed, next }) => [
+    valueSearch(name, indexes, search),
+    drawRemote(page, 'The values', ({ values, unindexed, next, total }) => [
       unindexed && h('p', { key: 'unindexed', class: 'caution' },
         'The application has yet to index these values, which may match too:',
         unindexed.map(id => [' ', linkTo(name, id)])),
@@ -49,6 +40,7 @@ export function valuesOf(name, indexes, query) {
           column('Value', excerptOf, 'text'),
         ])),
       h('p', { key: 'pages', class: 'pages' },
+        total > 0 && h('span', null, `${counted(total, 'value')} in all`),
         after && h('a', { href: hashOf('collection', { name, ...search }) }, 'First page'),
         next && h('a', { href: hashOf('collection', { name, ...search, after: next }) }, 'Next page')),
     ]),

@@ -15,6 +15,9 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
     private const int IdBytesMax = 1_024;
 
     private readonly bool _isDescending = call[QueryNames.Order] == "descending";
+    private readonly bool _wantsTotal = call.IsTrue(QueryNames.Total);
+    private readonly long _offset =
+        call[QueryNames.After] is null ? Math.Min(call.NumberOf(QueryNames.Offset) ?? 0, int.MaxValue) : 0;
 
     public static async Task<ValuesDocument> ReadAsync(DataCall call)
     {
@@ -22,19 +25,20 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
         {
             var (store, definition) = await call.CollectionAsync().ConfigureAwait(false);
             var pages = new CollectionPages(call, store, definition);
-            if (call[QueryNames.Index] is not { } name)
+            if (pages.QueryOf() is not { } query)
             {
                 return await pages.ListAsync().ConfigureAwait(false);
             }
 
-            if (await pages.LookUpAsync(IndexOf(store, definition, name)).ConfigureAwait(false) is { } page)
+            if (await pages.LookUpAsync(query).ConfigureAwait(false) is { } page)
             {
                 return page;
             }
 
+            var names = query.Conditions.Select(condition => $"'{condition.Index.Name}'").Distinct();
             tried = tried != definition.Revision ? definition.Revision : throw Refused(
-                $"The application has yet to add many values to the index '{name}'. It does so within 30 s while it "
-                + "runs. Until then, find the values by their IDs.");
+                $"The index {string.Join(" or ", names)} lacks many values. A running program that defines it adds "
+                + "them within 30 s. Until then, find the values by their IDs.");
         }
     }
 
@@ -49,18 +53,54 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
         ? Key.Of(bytes)
         : throw new ArgumentException($"The ID of a value must have 1 to {IdBytesMax} bytes.");
 
-    /// <summary>What follows all that begins with these bytes; null if nothing does.</summary>
-    private static byte[]? Behind(byte[] start) =>
-        start.Length == 0 ? null : KeyRange.Prefix(Key.Of(start)).To?.Span.ToArray();
+    /// <returns>Null for a listing by IDs.</returns>
+    private FieldQuery? QueryOf()
+    {
+        var where = call[QueryNames.Where] is { } text ? TextConditions.Read(text, CompleteIndexOf) : [];
+        var isBounded = Array.Exists(
+            [QueryNames.Is, QueryNames.Prefix, QueryNames.From, QueryNames.To], name => BoundOf(name) is not null);
+        var index = call[QueryNames.Index] is { } name ? CompleteIndexOf(name) : null;
+        if (index is null && (where is [] || isBounded))
+        {
+            return where is []
+                ? null
+                : throw new ArgumentException("Bounds on the IDs cannot be combined with 'where'. Name their index.");
+        }
+
+        // Unlike in a program's query, each condition on an index of several fields can be met by another field.
+        var query = index is null ? new FieldQuery([.. where])
+            : isBounded || where is [] ? new FieldQuery([TextConditions.Of(index, BoundOf), .. where])
+            : new FieldQuery([.. where]).OrderBy(IndexShape.Of(index), descending: false);
+        foreach (var condition in query.Checked().Conditions.Where(one => one.Nulls == NullUse.Needed))
+        {
+            if (!definition.Find(condition.Index.Name)!.HasNulls)
+            {
+                throw Refused($"The index '{condition.Index.Name}' lacks its nulls. {IndexPages.WaitsForUpgrade}");
+            }
+        }
+
+        return _isDescending ? query.Descending() : query;
+    }
+
+    /// <summary>An empty field is one that a value can have.</summary>
+    private string? BoundOf(string name) => name == QueryNames.Is ? call.TextOf(name) : call[name];
+
+    private StoredIndex CompleteIndexOf(string name) => IndexOf(store, definition, name) is { IsComplete: true } index
+        ? index
+        : throw Refused($"The index '{name}' is not complete. The application builds it while it runs.");
 
     private async Task<ValuesDocument> ListAsync()
     {
-        var (from, to) = Bounds(
-            text => Encoding.UTF8.GetBytes(text), text => Encoding.UTF8.GetBytes(text), id => [.. id, 0]);
-        var range = store.Keys.Values.Intersect(new(store.Keys.Value(from), to is null ? null : store.Keys.Value(to)));
+        KeyRange?[] bounds =
+        [
+            KeyOf(QueryNames.Is) is { } only ? KeyRange.Only(only) : null,
+            KeyOf(QueryNames.Prefix) is { } prefix ? KeyRange.Prefix(prefix) : null,
+            new(KeyOf(QueryNames.From), KeyOf(QueryNames.To) is { } last ? KeyRange.Only(last).To : null),
+        ];
+        var range = bounds.OfType<KeyRange>().Aggregate(store.Keys.Values, (both, one) => both.Intersect(one));
         if (range.IsEmpty)
         {
-            return new();
+            return new() { Total = _wantsTotal ? 0 : null };
         }
 
         var scan = new Scan(range)
@@ -69,6 +109,14 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
             Limit = call.Limit,
             After = call[QueryNames.After] is { } after ? store.Keys.Value(IdOf(after).Span) : null,
         };
+        if (_offset > 0)
+        {
+            var keys = scan with { Content = ScanContent.Keys, Limit = (int)Math.Min(_offset, Scan.LimitMax) };
+            var skipped =
+                store.Whole.RowsAsync(keys, call.Cancellation).Take((int)_offset).Select(row => (Key?)row.Key);
+            scan = scan with { After = await skipped.LastOrDefaultAsync(call.Cancellation).ConfigureAwait(false) };
+        }
+
         var (page, start) =
             (await call.Store.ExpectAsync<Scanned>(scan).ConfigureAwait(false), new KeyPrefix(store.Keys.Value([])));
         return new()
@@ -76,80 +124,93 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
             Values = [.. page.Rows.Select(
                 row => DocumentOf(start.Remove(row.Key), StoredValue.Decode(row.Value)!, row.Revision))],
             Next = page.Next is { } next ? TextKeys.TextOf(start.Remove(next)) : null,
-        };
-    }
-
-    /// <returns>Null if the definition has changed, or too many values are missing in the index.</returns>
-    private async Task<ValuesDocument?> LookUpAsync(StoredIndex index)
-    {
-        if (!index.IsComplete)
-        {
-            throw Refused($"The index '{index.Name}' is not complete. The application builds it while it runs.");
-        }
-
-        var cursor = new PageCursor(store.Name, index.Name);
-        var after = cursor.PlaceIn(call[QueryNames.After]) is { } place ? Key.Of(place) : default(Key?);
-        var (from, to) = Bounds(
-            text => FieldText.Parse(index, text), text => FieldText.Parse(index, text, isBeginning: true), Behind);
-        if (to is not null && from.AsSpan().SequenceCompareTo(to) >= 0)
-        {
-            return new();
-        }
-
-        var pages = new IndexPages(store, definition, index, from, to);
-        if (await pages.ReadAsync(after, _isDescending, call.Limit, call.Cancellation)
-            .ConfigureAwait(false) is not { } page)
-        {
-            return null;
-        }
-
-        return new()
-        {
-            Values =
-            [
-                .. from entry in page.Entries
-                   let value = StoredValue.Decode(entry.Found.Value)!
-                   where entry.Place == FirstPlaceOf(entry.Id, value)
-                   select DocumentOf(entry.Id, value, entry.Found.Revision),
-            ],
-            Unindexed = page.Uncovered is [] ? null : [.. page.Uncovered.Select(one => TextKeys.TextOf(one.Id))],
-            Next = page.Next is { } next ? cursor.TextOf(next.Span) : null,
+            Total = _wantsTotal
+                ? (await call.Store.ExpectAsync<Scanned>(new Scan(range) { Content = ScanContent.Count })
+                    .ConfigureAwait(false)).Count
+                : null,
         };
 
-        // A value is shown at its first matching field, and not at all if it has moved on since its entry was read.
-        Key? FirstPlaceOf(Key id, StoredValue value)
-        {
-            var places = (value.FieldsIn(definition, index, id) ?? [])
-                .Select(field => IndexPlace.Of(field.Span, id.Span))
-                .Where(one => one.Span.SequenceCompareTo(from) >= 0
-                    && (to is null || one.Span.SequenceCompareTo(to) < 0))
-                .Cast<Key?>();
-            return _isDescending ? places.Max() : places.Min();
-        }
+        Key? KeyOf(string name) => BoundOf(name) is { } id ? store.Keys.Value(Encoding.UTF8.GetBytes(id)) : null;
     }
 
-    /// <summary>The range that all given bounds allow. A null end is the end of the collection or the index.</summary>
-    /// <param name="after">Gives what follows a whole field or ID.</param>
-    private (byte[] From, byte[]? To) Bounds(
-        Func<string, byte[]> whole, Func<string, byte[]> beginning, Func<byte[], byte[]?> after)
+    /// <returns>Null if the definition has changed, or too many values are missing in an index.</returns>
+    private async Task<ValuesDocument?> LookUpAsync(FieldQuery query)
     {
-        var order = Comparer<byte[]?>.Create((one, other) => one.AsSpan().SequenceCompareTo(other));
-        var (exact, prefix) = (Read(call.TextOf(QueryNames.Is), whole), Read(call[QueryNames.Prefix], beginning));
-        var (first, last) = (Read(call[QueryNames.From], whole), Read(call[QueryNames.To], whole));
-        byte[]?[] ends = [exact is null ? null : after(exact), Behind(prefix ?? []), last is null ? null : after(last)];
-        return (new[] { exact, prefix, first }.Max(order) ?? [], ends.Min(order));
+        var (cursor, pages) = (new PageCursor(store.Name, query), new IndexPages(store, definition, query));
+        var (after, toSkip) = (cursor.PlaceIn(call[QueryNames.After]), _offset);
+        while (await pages.ReadAsync(after, call.Limit, toSkip, hasRepeats: false, call.Cancellation)
+            .ConfigureAwait(false) is { } page)
+        {
+            var matches = MatchesIn(page);
+            var passed = (int)Math.Min(matches.Count, toSkip -= page.Skipped);
+            (after, toSkip) = (page.Next, toSkip - passed);
+            if (after is not null && passed == matches.Count && page.Skipped + passed + toSkip > 0)
+            {
+                continue;
+            }
 
-        static byte[]? Read(string? text, Func<string, byte[]> encode) => text is null ? null : encode(text);
+            var total = _wantsTotal ? await CountAsync(query.ToCount()).ConfigureAwait(false) : null;
+            return _wantsTotal && total is null ? null : new()
+            {
+                Values =
+                [
+                    .. from entry in matches.Skip(passed)
+                       select DocumentOf(entry.Id, StoredValue.Decode(entry.Found.Value)!, entry.Found.Revision),
+                ],
+                Unindexed = page.Uncovered is [] ? null : [.. page.Uncovered.Select(one => TextKeys.TextOf(one.Id))],
+                Next = after is { } next ? cursor.TextOf(next.Span, page.IsOfScan) : null,
+                Total = total,
+            };
+        }
+
+        return null;
     }
+
+    /// <inheritdoc cref="LookUpAsync"/>
+    private async Task<long?> CountAsync(FieldQuery query)
+    {
+        var pages = new IndexPages(store, definition, query);
+        if (await pages.CountAsync(call.Cancellation).ConfigureAwait(false) is { } counted)
+        {
+            return counted.Skipped;
+        }
+
+        var (after, count) = (default(Key?), 0L);
+        while (await pages.ReadAsync(after, JournalRoutes.RowsMax, 0, hasRepeats: false, call.Cancellation)
+            .ConfigureAwait(false) is { } page)
+        {
+            count += MatchesIn(page).Count;
+            if ((after = page.Next) is null)
+            {
+                return count;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A value matches by the fields that it names, and not at all if it has moved on since its entry was
+    /// read.
+    /// </summary>
+    private List<PlacedValue> MatchesIn(IndexPage page) => page.Entries.FindAll(entry => entry.IsCertain
+        || page.Query.PlacesOf(
+            ValueEntries.LocalEntriesOf(ValueRewrites.NamedFields(
+                definition, entry.Id, StoredValue.Decode(entry.Found.Value)!), withNulls: true),
+            entry.Id.Span).Contains(entry.Place));
 
     private ValueDocument DocumentOf(Key id, StoredValue value, Revision revision)
     {
         var document = new ValueDocument { Id = TextKeys.TextOf(id), Revision = revision.Value };
         foreach (var index in definition.Indexes)
         {
-            if (value.FieldsIn(definition, index, id) is { } fields)
+            if (value.KnownIn(definition, index, id) is var (_, fields, nulls))
             {
-                document.Indexed[index.Name] = [.. fields.Select(field => FieldText.Format(index, field.Span))];
+                document.Indexed[index.Name] =
+                [
+                    .. from field in fields.Concat(nulls ?? [])
+                       where !field.Span.SequenceEqual(FieldEncoding.NoField)
+                       select FieldText.Format(index, field.Span),
+                ];
             }
         }
 

@@ -15,6 +15,9 @@ namespace ShardedKv.Node.Data;
 /// <summary>Lists the journals, collections and queues that a caller may read. It reads a few keys of each.</summary>
 internal sealed class DataOverview(DataCall call, DataSizes sizes)
 {
+    private const string Waiting =
+        "Some values wait to be indexed by a program that has this index, and WithCollection or BuildIndexesAsync.";
+
     private readonly StoreCalls _store = call.Unchecked;
     private readonly string _prefix = call[QueryNames.Name] ?? call[QueryNames.Prefix] ?? "";
     private ILookup<string, CollectionNote>? _notes;
@@ -88,22 +91,6 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
         return item;
     }
 
-    /// <summary>Every lookup also returns the values that its index lacks, and fails if they are many.</summary>
-    private async Task<bool> HasWaitingValuesAsync(CollectionStore store, StoredCollection definition)
-    {
-        foreach (var index in definition.Indexes.Where(index => index.IsComplete))
-        {
-            var pages = new IndexPages(store, definition, index, from: [], to: null);
-            if (await pages.ReadAsync(null, descending: false, rows: 1, call.Cancellation).ConfigureAwait(false)
-                is not { Uncovered: [] })
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     private async Task AddIndexesAsync(DataItemDocument item)
     {
         _notes ??= await CollectionNotes.AllAsync(_store.Store, ReadTier.Linearizable, call.Cancellation)
@@ -115,13 +102,17 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
             return;
         }
 
-        string[] unfinished = definition.Layout switch
+        var missing = new Dictionary<string, long>();
+        foreach (var index in definition.Layout == CollectionLayout.Local ? definition.Indexes : [])
         {
-            CollectionLayout.Dropping => ["Unless it is still running, repeat 'skv collection drop'."],
-            CollectionLayout.Local when await HasWaitingValuesAsync(store, definition).ConfigureAwait(false) =>
-                ["Some values wait to be indexed by a program with WithCollection or BuildIndexesAsync."],
-            _ => [],
-        };
+            missing[index.Name] = await CoverageLookups.Lacking(
+                store, index.HasNulls ? [index.Number, index.NumberOfNulls] : [index.Number])
+                .CountAsync(call.Cancellation).ConfigureAwait(false);
+        }
+
+        string[] unfinished = definition.Layout == CollectionLayout.Dropping
+            ? ["Unless it is still running, repeat 'skv collection drop'."]
+            : [];
         item.Layout = definition.Layout.ToString().ToLowerInvariant();
         item.Problem = Joined(NotesOf("").Concat(unfinished));
         item.Indexes =
@@ -131,7 +122,9 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
                 Name = index.Name,
                 Kind = index.Kind,
                 Complete = index.IsComplete,
-                Problem = Joined(NotesOf(index.Name)),
+                Missing = missing.GetValueOrDefault(index.Name) is > 0 and var count ? count : null,
+                Problem = Joined(NotesOf(index.Name)
+                    .Concat(index.IsComplete && missing.GetValueOrDefault(index.Name) > 0 ? [Waiting] : [])),
             }),
         ];
 

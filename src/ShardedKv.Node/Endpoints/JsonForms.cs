@@ -1,3 +1,4 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
@@ -50,6 +51,10 @@ internal static class JsonForms
         {
             Complete = Audit,
         },
+        [JsonRoutes.Lookup] = new(
+            "lookup", ProblemTypes.Malformed, LookupJson.TextBytesMax,
+            LookupJson.Read,
+            (reply, _) => reply is LookedUp page ? LookupJson.Write(page) : Failure),
         [JsonRoutes.Entities] = new(
             "request", ProblemTypes.Malformed, EntityJson.TextBytesMax,
             (text, _) => EntityJson.Read(text),

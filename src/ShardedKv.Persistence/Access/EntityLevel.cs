@@ -12,32 +12,31 @@ namespace ShardedKv.Persistence.Access;
 /// <remarks>This is all the code that exists only for that wait.</remarks>
 internal sealed class EntityLevel
 {
-    /// <summary>If learning the level takes a request, a lower one is believed for this long.</summary>
-    private const long RememberedMilliseconds = 1_000;
-
-    private volatile bool _isReached;
-    private long _belowUntil;
+    private readonly LevelWatch _level = new(FeatureLevels.Entities);
 
     public static long RandomLife() => Random.Shared.NextInt64(EntityHead.LifeMin, long.MaxValue);
 
     /// <returns>0 until the store has answered a request of the level.</returns>
-    public long NewLife() => _isReached ? RandomLife() : 0;
+    public long NewLife() => _level.IsReached ? RandomLife() : 0;
 
     /// <param name="request">A <see cref="WriteEntities"/>, a <see cref="RecoverEntity"/>, or a transaction that
     /// compares a fence.</param>
     public async Task<KvReply> AskAsync(StoreCalls store, KvRequest request)
     {
-        if (_isReached || !await IsKnownToBeBelowAsync(store).ConfigureAwait(false))
+        if (!await _level.IsKnownToBeBelowAsync(store.Store, store.Cancellation).ConfigureAwait(false))
         {
-            // An application's own wrapper of the store cannot tell the level, and a node may hear of it late.
             var reply = await store.AskAsync(request).ConfigureAwait(false);
             if (reply is not Rejected { Reason: RejectReason.FeatureLevel })
             {
-                _isReached = _isReached || reply is EntityAnswer;
+                if (reply is EntityAnswer)
+                {
+                    _level.IsReached = true;
+                }
+
                 return reply;
             }
 
-            Volatile.Write(ref _belowUntil, Environment.TickCount64 + RememberedMilliseconds);
+            _level.Refused();
         }
 
         return await (request switch
@@ -78,21 +77,8 @@ internal sealed class EntityLevel
     private Task<KvReply> WriteAsync(StoreCalls store, WriteEntities request)
     {
         var batch = EntityBatch.TryDecode(request.Encoded)!;
-        batch = _isReached ? batch : batch with { Writes = [.. batch.Writes.Select(write => write with { Life = 0 })] };
+        batch = _level.IsReached ? batch
+            : batch with { Writes = [.. batch.Writes.Select(write => write with { Life = 0 })] };
         return EntityTransaction.RunAsync(store, batch, PartitionLayout.OfTip(request.Key.Memory)!.Value, null);
-    }
-
-    private async ValueTask<bool> IsKnownToBeBelowAsync(StoreCalls store)
-    {
-        if (Environment.TickCount64 < Volatile.Read(ref _belowUntil))
-        {
-            return true;
-        }
-
-        var asked = IStoreInternals.Of(store.Store).GetLevelAsync(store.Cancellation);
-        var tookRequest = !asked.IsCompleted;
-        var isBelow = await asked.ConfigureAwait(false) < FeatureLevels.Entities;
-        Volatile.Write(ref _belowUntil, isBelow && tookRequest ? Environment.TickCount64 + RememberedMilliseconds : 0);
-        return isBelow;
     }
 }

@@ -29,7 +29,7 @@ public sealed class FieldTextTests
         var (index, encoded) = (IndexOf(field.GetType()), FieldEncoding.Encode(field)!);
 
         Assert.Equal(text, FieldText.Format(index, encoded));
-        Assert.Equal(encoded, FieldText.Parse(index, text));
+        Assert.Equal(encoded, FieldText.Parse(index, text).Bytes);
     }
 
     [Fact]
@@ -37,8 +37,9 @@ public sealed class FieldTextTests
     {
         var index = IndexOf(typeof((string, bool, int)));
 
-        Assert.Equal(FieldEncoding.Encode("dave"), FieldText.Parse(index, "dave"));
-        Assert.Equal(FieldEncoding.Encode(("dave", true)), FieldText.Parse(index, """["dave", true]"""));
+        Assert.Equal(FieldEncoding.Encode("dave"), FieldText.Parse(index, "dave").Bytes);
+        Assert.Equal(FieldEncoding.Encode(("dave", true)), FieldText.Parse(index, """["dave", true]""").Bytes);
+        Assert.Equal(FieldEncoding.Encode(("dave", (int?)null)), FieldText.Parse(index, """["dave", null]""").Bytes);
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Routing;
@@ -162,16 +163,42 @@ public sealed class GroupScanTests
     [Fact]
     public void A_large_count_of_an_index_goes_on_in_the_whole_group_and_counts_nothing_twice_after_a_move()
     {
-        var lookup = new LookupRange(new(Key.FromText("things")), new Revision(1), Index: 7);
-        var coordinator = new ScanCoordinator(new Scan(lookup.Between([], null)) { Content = ScanContent.Count });
-        var reached = lookup.KeyOf("m"u8);
+        var lookup = new Lookup(new(Key.FromText("things")), new Revision(1), IndexQuery.Of(7, [], null));
+        var coordinator = new LookupCoordinator(lookup with { Content = ScanContent.Count }, isScan: false);
+        var reached = Key.FromText("m");
         coordinator.Begin(GroupUnderTest.Configuration(1, 2), KeyHashing.Tag);
 
-        var next = Assert.IsType<ScanShard>(coordinator.HandleReply(0, new Scanned([], ShardScan.CountMax, reached)));
-        Assert.Equal((1, reached), (next.Others.Length, next.Scan.After!.Value));
+        var next = Assert.IsType<LookupShards>(coordinator.HandleReply(0, new LookedUp([], 1_000, reached)));
+        Assert.Equal((2, reached), (next.Shards.Length, next.Lookup.After!.Value));
 
         coordinator.HandleReply(0, new WrongShard(new(2)));
-        Assert.Equal([reached, reached], coordinator.PendingParts.Select(ask => ((ScanShard)ask.Request).Scan.After!.Value));
+        Assert.Equal([reached, reached],
+            coordinator.PendingParts.Select(ask => ((LookupShards)ask.Request).Lookup.After!.Value));
+        Assert.All(
+            coordinator.PendingParts, ask => Assert.Null(coordinator.HandleReply(ask.Part, new LookedUp([], 5, null))));
+        Assert.Equal(
+            (1_010, null), Assert.IsType<LookedUp>(coordinator.Answer) is var sum ? (sum.Skipped, sum.Next) : default);
+    }
+
+    [Fact]
+    public void A_damaged_lookup_is_refused_or_read_as_another_valid_one()
+    {
+        var ranges = FieldRanges.Union([new([1], [2]), new([5], null)]);
+        var query =
+            new IndexQuery(new([new(7, ranges), new(~7, ranges)]), [new([new(9, ranges)])]) { IsDescending = true };
+        var lookup =
+            new Lookup(new(Key.FromText("things")), new Revision(3), query) { After = Key.FromText("m"), Offset = 40 };
+        var (bytes, random) =
+            (RequestCodec.Encode(new LookupShards(lookup, [new(0, 16), new(32, 48)], 1_024)), new Random(1));
+        Assert.Equal(bytes, RequestCodec.Encode(RequestCodec.Decode(bytes)));
+
+        for (var round = 0; round < 20_000; round++)
+        {
+            var damaged = bytes[..random.Next(bytes.Length / 2, bytes.Length + 1)];
+            damaged[random.Next(2, damaged.Length)] = (byte)random.Next(256);
+            Assert.True(Record.Exception(() => RequestCodec.Encode(RequestCodec.Decode(damaged)))
+                is null or CoreFormatException);
+        }
     }
 
     [Fact]

@@ -9,6 +9,8 @@ public static class Collections
 
     public static IKvStore store => null!;
 
+    public static KvIndex<Invoice, string> byCustomer => null!;
+
     public static KvIndex<Invoice, int> byNumber => null!;
 
     public static KvCollection<Invoice> invoices => null!;

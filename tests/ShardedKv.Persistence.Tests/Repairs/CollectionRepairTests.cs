@@ -26,12 +26,32 @@ public sealed class CollectionRepairTests(RepairedNode node)
         Assert.Equal("9 7 5 3 1", await IdsAsync(users, "index=age&is=New%20Norcia&order=descending"));
         Assert.Equal("3 5", await IdsAsync(users, """index=age&from=["New Norcia",3]&to=["New Norcia",5]"""));
         Assert.Equal("1 3 5 7 9", await IdsAsync(users, "index=words&prefix=N"));
+        Assert.Equal("7 8 9", await IdsAsync(users, "offset=7"));
+        const string where = """[{"index":"words","any":["New","Norcia"]},{"index":"mail","from":"2"}]""";
+        Assert.Equal("7 5 3", await IdsAsync(users, $"index=age&order=descending&offset=1&where={where}"));
+        Assert.Equal("4\n", await node.SkvAsync(0, "collection", "count", users.Name, "--where", where));
+        const string twoWords = """[{"index":"words","is":"New"},{"index":"words","from":"No"}]""";
+        Assert.Equal("1 3 5 7 9", await IdsAsync(users, $"where={twoWords}"));
+        Assert.Equal("5\n", await node.SkvAsync(0, "collection", "count", users.Name, "age", "Rome"));
+        Assert.Equal("10\n", await node.SkvAsync(0, "collection", "count", users.Name));
+        Assert.Contains("JSON list of conditions", await node.SkvAsync(
+            3, "collection", "count", users.Name, "--where", """[{"index":"age"}]"""), StringComparison.Ordinal);
         Assert.Contains("is not a whole number", await node.SkvAsync(3, "collection", "find", users.Name, "age", """["Rome","x"]"""), StringComparison.Ordinal);
         Assert.Contains("'mail', 'age' and 'words'",
             await node.SkvAsync(1, "collection", "find", users.Name, "nothing"), StringComparison.Ordinal);
         await node.PostAsync(isLocal ? 200 : 409, $"values/put?collection={users.Name}&id=1&confirm=true", """{"mail":"m","town":"t"}""");
         await node.PostAsync(200, $"values/delete?collection={users.Name}&id=7&confirm=true");
         await users.PutAsync(node.Client, "new", new("7@x", "Rome", 1));
+    }
+
+    [Fact]
+    public async Task Values_are_found_by_null()
+    {
+        var users = await FillAsync("nulls", node.Client);
+        await users.PutAsync(node.Client, "none", new(null!, "Rome", 1));
+
+        Assert.Equal("none", await IdsAsync(users, """where=[{"index":"mail","is":null}]"""));
+        Assert.Equal("8 none", await IdsAsync(users, """index=mail&offset=4&where=[{"index":"words","is":"Rome"}]"""));
     }
 
     [Fact]

@@ -19,12 +19,10 @@ namespace ShardedKv.Simulation.Collections;
 internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
 {
     private const int Writers = 2;
-    private const int Readers = 2;
+    private const int Readers = 3;
 
     private static readonly CollectionKeys Keys = new(Key.FromText("things"));
-    private static readonly StoredIndex Index = new(7, "tags", "several text", IsComplete: true);
     private static readonly Key[] Ids = [.. "a a\0 ab b c d 1 10 11 2".Split(' ').Select(Key.FromText)];
-    private static readonly Key[] Fields = [.. "pqrst".Select(letter => Key.Of(FieldEncoding.Encode($"{letter}")!))];
 
     private readonly SeededRandom _random = world.Source("collection");
     private readonly CollectionModel _model = new(Ids);
@@ -34,8 +32,14 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
 
     /// <summary>The highest version to which a fence may have been raised, and that to which all were.</summary>
     private (long Asked, long Raised) _fences;
-    private StoredCollection _newest = new(1, [Index]) { Layout = CollectionLayout.Local };
+    private StoredCollection _newest = new(1, [ModelQuery.Tags, ModelQuery.Rank]) { Layout = CollectionLayout.Local };
     private int _writes;
+
+    /// <summary>What the last pages have shown. An index build would replace these values unless they have changed.
+    /// </summary>
+    private readonly List<(Key Id, ModelValue Value, Revision Revision)> _seen = [];
+
+    private readonly LocalReader _local = new(world);
 
     /// <summary>Lookups that were answered with a page or a count.</summary>
     public long Lookups { get; private set; }
@@ -150,6 +154,19 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
         }
 
         var write = new ModelWrite(++_writes, world.Time.Now);
+        if (_seen is not [] && _random.Chance(15))
+        {
+            var (seenId, seenValue, revision) = _random.Pick(_seen);
+            Ask(PutOf(seenId, write, definition, revision), reply =>
+            {
+                Must(reply is not Done
+                    || _model.MayHave(seenId, seenValue, write.SentAt), "a put has replaced another revision");
+                Judge(write, reply, hasPut: true, isConditional: true);
+                Later(Write);
+            });
+            return;
+        }
+
         ImmutableArray<KvRequest> changes = [.. ids.Select(id => ChangeOf(id, write, definition))];
         var request = changes is [Put only] && _random.Chance(80) ? only : (KvRequest)new Transaction([], changes, []);
         Ask(request, Told, mayGiveUp: true);
@@ -160,7 +177,7 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
             Later(Write);
         }
 
-        void Judge(ModelWrite sent, KvReply reply, bool hasPut)
+        void Judge(ModelWrite sent, KvReply reply, bool hasPut, bool isConditional = false)
         {
             var why = reply as Rejected ?? (reply as TransactionRefused)?.Why;
             if (reply is Done or TransactionDone)
@@ -175,7 +192,7 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
                 sent.HasFailed = true;
                 Must(
                     why?.Reason != RejectReason.CollectionChanged || definition.Version != raised
-                        || _fences.Asked != raised,
+                        || _fences.Asked != raised || isConditional,
                     "a value was refused although all fences have its version");
             }
         }
@@ -185,27 +202,29 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
     {
         if (_random.Chance(15))
         {
-            _model.Sent(id, new(write, []));
+            _model.Sent(id, new(write, null));
             return new Delete(Keys.Value(id.Span));
         }
 
         return PutOf(id, write, definition);
     }
 
-    private Put PutOf(Key id, ModelWrite write, StoredCollection definition)
+    private Put PutOf(Key id, ModelWrite write, StoredCollection definition, Revision replaces = default)
     {
         // Long stretches without an uncovered value let the replicas remember that there is none.
-        Key[]? fields = _random.Chance(write.Number / 8 % 2 * 20)
-            ? null
-            : [.. _random.Shuffled(Fields).Take(_random.Pick([0, 1, 1, 1, 2, 3]))];
+        var fields = definition.Indexes.Where(_ => !_random.Chance(write.Number / 8 % 2 * 15)).ToDictionary(
+            index => index,
+            index => string.Concat(_random.Shuffled([.. ModelQuery.Letters])
+                .Take(_random.Pick<int>(index.HasSeveral ? [0, 1, 1, 2, 3] : [0, 1, 1, 1]))));
         _model.Sent(id, new(write, fields));
-        var payload = Encoding.ASCII.GetBytes($"{write.Number}");
-        var value = definition.ValueOf(id, payload, fields is null ? [] : [new(Index, fields)]);
-        return new Put(Keys.Value(id.Span), value.Encode());
+        var value = definition.ValueOf(
+            id, Encoding.ASCII.GetBytes($"{write.Number}"),
+            [.. fields.Select(one => new IndexFields(one.Key, [.. one.Value.Select(ModelQuery.FieldOf)]))]);
+        return new Put(Keys.Value(id.Span), (value with { Replaces = replaces.Value }).Encode());
     }
 
     /// <param name="next">The next page of the last lookup, or null to begin a new one.</param>
-    private void LookUp(Scan? next)
+    private void LookUp((ModelQuery Query, Lookup Lookup)? next)
     {
         if (AnyDefinition() is not { } definition)
         {
@@ -213,96 +232,55 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
             return;
         }
 
-        var (scan, began) = (next ?? AnyLookup(definition), world.Time.Now);
-        var lookup = LookupRange.Of(scan)!;
-        if (scan is { IsShortLookup: true, Tier: ReadTier.LinearizableTier })
+        var ((query, lookup), began) = (next ?? AnyLookup(definition), world.Time.Now);
+        if (lookup.Tier is ReadTier.LinearizableTier)
         {
-            LookUpAt(_random.Pick(world.Nodes), scan, page => Judge(lookup, scan, page, began));
+            _local.LookUp(lookup, page => Judge(query, lookup, page, began));
         }
 
-        Ask(scan, reply =>
+        // The last release asks for one range as a scan.
+        var isScan = lookup is { Query.IsPlain: true, Offset: 0 } && _random.Chance(50);
+        Ask(isScan ? LookupRange.ScanOf(lookup) : lookup, reply =>
         {
-            if (reply is Scanned page)
+            var page = (isScan ? LookupRange.ToLookedUp(lookup, reply) : reply) as LookedUp;
+            if (page is not null)
             {
-                Judge(lookup, scan, page, began);
+                Judge(query, lookup, page, began);
             }
             else if (reply is Rejected { Reason: not RejectReason.FeatureLevel })
             {
                 var mayBeOutdated = _definitions[^1].Definition.Revision != lookup.Definition
                     || _definitions.Count < _newest.Version >> 32;
                 Must(
-                    mayBeOutdated || (scan.Content == ScanContent.Count && _model.MayBeUncovered(scan, began)),
+                    mayBeOutdated || (isScan && lookup.Content == ScanContent.Count
+                        && _model.MayBeUncovered(query, lookup.Tier, began)),
                     $"a lookup was refused without a reason: {reply}");
             }
 
-            Later(() => LookUp(reply is Scanned { Next: { } last } ? scan with { After = last } : null));
+            Later(() => LookUp(page?.Next is { } last
+                ? (query, lookup with { After = last, Offset = lookup.Offset - page.Skipped })
+                : null));
         });
     }
 
-    /// <summary>Does what a node with a replica of every group does for its own callers.</summary>
-    /// <param name="found">Not called if the node would leave the lookup to its region.</param>
-    private void LookUpAt(SimulatedNode node, Scan scan, Action<Scanned> found)
-    {
-        if (node is not { IsUp: true, IsPaused: false, Meta: { Configurations: [.., var configuration] } meta })
-        {
-            return;
-        }
-
-        var replicas = configuration.Shards.Select(shard => shard.Group).Distinct().Select(node.Find).ToList();
-        var unconfirmed = replicas.Count;
-        var round = new LookupRound(() =>
-        {
-            if (--unconfirmed == 0)
-            {
-                world.Time.After(_random.UpTo(TimeSpan.FromMilliseconds(20)), Read);
-            }
-        });
-        replicas.ForEach(replica => replica?.Confirm(round));
-
-        void Read()
-        {
-            if (replicas.Exists(replica => replica!.IsOver))
-            {
-                return;
-            }
-
-            IndexSource[] sources = [.. replicas.Select(replica => replica!.Machine.IndexSourceAt(replica.Disk.Store))];
-            if (new LocalLookups(sources, configuration, meta.Limits.Hashing).Read(scan) is { } page)
-            {
-                world.Trace.Line("collection", $"reads {MessageText.Of(page)} at {node.Name}");
-                found(page);
-            }
-        }
-    }
-
-    private void Judge(LookupRange lookup, Scan scan, Scanned page, TimeSpan began)
+    private void Judge(ModelQuery query, Lookup lookup, LookedUp page, TimeSpan began)
     {
         Lookups++;
         var isOutdated = _definitions.Exists(one => one.Definition.Revision > lookup.Definition && one.KnownAt < began);
-        Must(!isOutdated || scan.Tier is ReadTier.EventualTier, "a lookup by an outdated definition was answered");
-        if (scan.Content == ScanContent.Count)
-        {
-            _model.Counted(lookup, scan, page.Count, began);
-        }
-        else
-        {
-            _model.Listed(lookup, scan, page, began, world.Time.Now);
-        }
+        Must(!isOutdated || lookup.Tier is ReadTier.EventualTier, "a lookup by an outdated definition was answered");
+        _seen.AddRange(_model.Judge(query, lookup, page, began, world.Time.Now));
+        _seen.RemoveRange(0, Math.Max(0, _seen.Count - Ids.Length));
     }
 
-    private Scan AnyLookup(StoredCollection definition)
+    private (ModelQuery Query, Lookup Lookup) AnyLookup(StoredCollection definition)
     {
-        var first = _random.Next(Fields.Length);
-        var last = Fields[first + _random.Next(Fields.Length - first)].Span.ToArray();
-        var range = new LookupRange(Keys, definition.Revision, Index.Number)
-            .Between(
-                _random.Chance(40) ? [] : Fields[first].Span, _random.Chance(40) ? null : FieldEncoding.Behind(last));
-        return new Scan(range)
+        var (query, isCount) = (ModelQuery.Any(_random), _random.Chance(15));
+        return (query, new Lookup(Keys, definition.Revision, query.In(definition))
         {
-            Content = _random.Chance(15) ? ScanContent.Count : ScanContent.Values,
-            Descending = _random.Chance(50),
+            Content = isCount ? ScanContent.Count : ScanContent.Values,
+            Offset = isCount ? 0 : _random.Pick([0, 0, 0, 1, 4, 7]),
             Limit = _random.Pick([1, 3, 25, 25, 500]),
             Tier = _random.Chance(15) ? ReadTier.Eventual : ReadTier.Linearizable,
-        };
+        });
     }
 }

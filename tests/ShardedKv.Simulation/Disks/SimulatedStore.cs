@@ -5,7 +5,7 @@ namespace ShardedKv.Simulation.Disks;
 
 /// <summary>An ordered store in memory that forgets at a crash what it had not synced: its durable position lags its applied one. A
 /// world has one thread, so a snapshot is the store itself until the next write.</summary>
-internal sealed class SimulatedStore : IOrderedStore, IStoreSnapshot
+internal sealed class SimulatedStore : IOrderedStore, IStoreSnapshot, IListsRows
 {
     private readonly SortedList<byte[], ReadOnlyMemory<byte>> _rows = new(StoreKeyComparer.Instance);
 
@@ -22,6 +22,16 @@ internal sealed class SimulatedStore : IOrderedStore, IStoreSnapshot
     public ulong Hash { get; private set; }
 
     public IStoreSnapshot Snapshot() => this;
+
+    public bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> row) => TryGet(key, out row);
+
+    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(
+        StoreRange range, bool descending, int valueBytesMax, int rowsExpected) =>
+        ((IStoreSnapshot)this).Scan(range.First, range.End, descending, valueBytesMax);
+
+    public KeyCursor Keys(KeyListing listing) => new SimulatedKeys(
+        [.. List(listing.Range, listing.IsDescending, int.MaxValue, 0).Select(row => row.Key[listing.Prefix.Length..])],
+        listing.IsDescending);
 
     public void Write(StoreBatch batch)
     {

@@ -13,4 +13,4 @@ internal sealed record Caller(Packet Packet, LogIndex Known = default);
 internal sealed record ForwardedRead(KeyRead<Caller> Read) : StateRead(Engine.Drivers.ReadMode.Forwarded);
 
 /// <summary>Asks a replica to confirm that it is current, so that its node can answer a lookup.</summary>
-internal sealed record LookupRound(Action Confirmed) : StateRead(Engine.Drivers.ReadMode.Forwarded);
+internal sealed record LookupQuestion(Action Refused, Action Confirmed) : StateRead(Engine.Drivers.ReadMode.Forwarded);

@@ -323,11 +323,11 @@ internal sealed class ReplicaShell
             case StateNotConfirmed { Read: MetaRead }:
                 // The node that wants to know asks again.
                 break;
-            case StateConfirmed { Read: LookupRound round }:
+            case StateConfirmed { Read: LookupQuestion round }:
                 round.Confirmed();
                 break;
-            case StateNotConfirmed { Read: LookupRound }:
-                // The lookup's region answers it.
+            case StateNotConfirmed { Read: LookupQuestion refused }:
+                refused.Refused();
                 break;
             case StateConfirmed confirmed:
                 _reads.Serve((ForwardedRead)confirmed.Read);

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
@@ -44,6 +45,9 @@ internal static class MessageText
         Delete delete => $"delete {delete.Key}",
         Get get => $"get {get.Key}",
         Scan scan => $"scan {(scan.Descending ? "down " : "")}{scan.Content} of {scan.Range.From}..{scan.Range.To} after {scan.After}, {scan.Limit} at most",
+        Lookup lookup => $"look up {lookup.Content} {(lookup.Query.IsDescending ? "down " : "")}"
+            + string.Join(" and ", lookup.Query.Parts.Select(Of))
+            + $" after {lookup.After}, offset {lookup.Offset}, {lookup.Limit} at most",
         Transaction whole => $"if ({string.Join(", ", whole.If.Select(one => $"{one.Key} {Of(one.Condition)}"))}) "
             + $"then ({string.Join(", ", whole.Then.Select(Of))}) else ({string.Join(", ", whole.Else.Select(Of))})",
         TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
@@ -61,6 +65,9 @@ internal static class MessageText
         Done done => $"done {done.Revision}",
         Found found => $"{Text(found.Value)} {found.Revision}",
         Scanned scanned => $"{scanned.Count} keys: {string.Join(", ", scanned.Rows.Select(row => $"{row.Key} {Text(row.Value)} {row.Revision}"))}, next {scanned.Next}, seen {scanned.Seen}",
+        LookedUp page =>
+            $"{page.Skipped} skipped, {string.Join(", ", page.Rows.Select(row => $"{row.Key} {row.Revision}"))}, "
+            + $"uncovered ({string.Join(", ", page.Uncovered.Select(row => row.Key))}), next {page.Next}",
         Replaced replaced => $"replaced {Text(replaced.Previous)} {replaced.Revision}",
         BatchDone done => $"done ({string.Join(", ", done.Replies.Select(one => Of(one)))})",
         ManyAnswered many => $"answered ({string.Join(", ", many.Replies.Select(one => Of(one)))}), seen {many.Seen}",
@@ -92,4 +99,8 @@ internal static class MessageText
 
     private static string Text(ReadOnlyMemory<byte> value) =>
         value.Length > ValueBytesMax ? $"({value.Length} bytes)" : Encoding.UTF8.GetString(value.Span);
+
+    private static string Of(IndexPart part) => $"{part.Index} in " + string.Join(
+        ',', part.Fields.All.Select(
+            range => $"{Convert.ToHexString(range.From)}..{Convert.ToHexString(range.To ?? [])}"));
 }

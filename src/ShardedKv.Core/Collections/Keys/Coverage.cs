@@ -13,10 +13,17 @@ internal static class Coverage
     public const int Index = 0;
 
     /// <summary>It begins with its length, so that no list is a prefix of another.</summary>
-    public static byte[] Of(IEnumerable<int> numbers)
+    public static byte[] Of(List<int> numbers)
     {
-        byte[] listed = [.. numbers.Order().SelectMany(IndexPlace.StartOfIndex)];
-        return [(byte)(listed.Length / sizeof(int)), .. listed];
+        var coverage = new byte[1 + (numbers.Count * sizeof(int))];
+        coverage[0] = (byte)numbers.Count;
+        numbers.Sort();
+        for (var place = 0; place < numbers.Count; place++)
+        {
+            BinaryPrimitives.WriteInt32BigEndian(coverage.AsSpan(1 + (place * sizeof(int))), numbers[place]);
+        }
+
+        return coverage;
     }
 
     public static bool Has(ReadOnlySpan<byte> coverage, int number)
@@ -31,6 +38,9 @@ internal static class Coverage
 
         return false;
     }
+
+    public static bool HasAll(ReadOnlySpan<byte> coverage, ReadOnlySpan<int> numbers) =>
+        numbers is not [var first, .. var rest] || (Has(coverage, first) && HasAll(coverage, rest));
 
     public static int CountOf(ReadOnlySpan<byte> coverage) => coverage.Length / sizeof(int);
 }

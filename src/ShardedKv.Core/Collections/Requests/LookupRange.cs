@@ -4,34 +4,22 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>A part of a local index, as the range of a <see cref="Scan"/>.</summary>
-/// <remarks>
-/// <para>A lookup is a scan of keys that are not stored. Each consists of the collection's name, the revision of its
-/// definition, the index's number and an <see cref="IndexPlace"/>. So lookups need no request of their own between
-/// nodes, over HTTP or in the test double. Each row of the reply has the whole stored value and its revision. If a
-/// value alone has more bytes than the reply may, its row comes without it.</para>
-/// <para>The reply begins with the values that the index does not cover, under their keys in the index of
-/// <see cref="Coverage"/>. The scan is rejected with <see cref="RejectReason.CollectionChanged"/> if those are too
-/// many, if a count meets one, or if the definition has another revision.</para>
-/// </remarks>
-internal sealed record LookupRange(CollectionKeys Keys, Revision Definition, int Index)
+/// <summary>Converts a <see cref="Lookup"/> of one range to and from the <see cref="Scan"/> that stands for it below
+/// <see cref="FeatureLevels.Lookups"/>, where nodes and clients know no other form.</summary>
+/// <remarks>The scan's keys are not stored. Each consists of the collection's name, the revision of its definition, the
+/// index's number and an <see cref="IndexPlace"/>. The reply begins with the uncovered values, under keys in the index
+/// of <see cref="Coverage"/>.</remarks>
+internal static class LookupRange
 {
-    /// <summary>What all keys of the collection's lookups begin with. The index's number follows.</summary>
-    public Key Start { get; } = StartOf(Keys, Definition);
-
     public static bool IsOne(KeyRange range) =>
         range.From is { } from && CollectionKeys.IsLookup(from.Span, out _, out _);
 
-    /// <summary>The most bytes in the replies of all groups together. A node runs as many lookups at once as fit its
-    /// memory for such replies, so a short page must ask for little.</summary>
-    public static int BytesMaxOf(int limit) => Math.Clamp(limit * 8 * 1024, 128 * 1024, Scan.BytesMax);
-
-    /// <summary>Whether the key of a value's local entry is short enough to stand in a lookup.</summary>
+    /// <summary>Whether the key of a value's local entry is short enough to stand in a scan.</summary>
     public static bool CanName(ReadOnlySpan<byte> valueKey, Key entry) =>
         valueKey.Length + sizeof(long) + entry.Span.Length + IndexPlace.ExtraBytes < Key.BytesMax;
 
     /// <returns>Null if this is no lookup, or a malformed one.</returns>
-    public static LookupRange? Of(Scan scan)
+    public static Lookup? LookupOf(Scan scan)
     {
         if (scan is not { Range: { From: { } from, To: { } to }, View: ScanView.Keys }
             || !CollectionKeys.IsLookup(from.Span, out var name, out var rest)
@@ -40,32 +28,104 @@ internal sealed record LookupRange(CollectionKeys Keys, Revision Definition, int
             return null;
         }
 
-        var index = Key.Of(from.Memory[..^(rest.Length - sizeof(long) - sizeof(int))]);
-        return to.Span.StartsWith(from.Span[..^(rest.Length - sizeof(long))]) && to <= KeyRange.Prefix(index).To
-            && scan.After?.Span.StartsWith(index.Span) != false
-            ? new(
-                new(Key.Of(name.ToArray())),
-                new(BinaryPrimitives.ReadInt64BigEndian(rest)),
-                BinaryPrimitives.ReadInt32BigEndian(rest[sizeof(long)..]))
-            : null;
+        var index = from.Span[..^(rest.Length - sizeof(long) - sizeof(int))];
+        if (!to.Span.StartsWith(index[..^sizeof(int)]) || to.Span.SequenceCompareTo(KeyRange.EndOf(index)) > 0
+            || scan.After?.Span.StartsWith(index) == false)
+        {
+            return null;
+        }
+
+        var end = to.Span.StartsWith(index) ? to.Span[index.Length..].ToArray() : to > from ? null : [];
+        var query = IndexQuery.Of(
+            BinaryPrimitives.ReadInt32BigEndian(rest[sizeof(long)..]), from.Span[index.Length..].ToArray(), end);
+        return new(
+            new(Key.Of(name.ToArray())), new(BinaryPrimitives.ReadInt64BigEndian(rest)),
+            query with { IsDescending = scan.Descending })
+        {
+            After = scan.After is { } after && Key.TryOf(after.Memory[index.Length..], out var place) ? place : null,
+            Limit = scan.Limit,
+            Content = scan.Content,
+            Tier = scan.Tier,
+        };
     }
 
-    /// <param name="to">Null is the end of the index.</param>
-    public KeyRange Between(ReadOnlySpan<byte> from, byte[]? to) =>
-        new(KeyOf(from), to is null ? KeyRange.Prefix(KeyOf([])).To : KeyOf(to));
+    /// <summary>The scan lists all entries between the order's first and last field, whether they match or not.
+    /// </summary>
+    public static Scan ScanOf(Lookup lookup)
+    {
+        var (start, (from, to)) = (StartOf(lookup, IndexOf(lookup)), lookup.Query.Order.Parts[0].Fields.Hull);
+        return new(new KeyRange(KeyOf(start, from), to is null ? Key.Of(KeyRange.EndOf(start)) : KeyOf(start, to)))
+        {
+            After = lookup.After is { } after ? KeyOf(start, after.Span) : null,
+            Limit = lookup.Limit,
+            Content = lookup.Content,
+            Descending = lookup.Query.IsDescending,
+            Tier = lookup.Tier,
+        };
+    }
 
-    public Key KeyOf(ReadOnlySpan<byte> place) =>
-        Key.Of((byte[])[.. Start.Span, .. IndexPlace.StartOfIndex(Index), .. place]);
+    /// <summary>Converts the reply to a lookup into that to its scan. Failures stay as they are.</summary>
+    public static KvReply ToScanned(Lookup lookup, KvReply reply)
+    {
+        if (reply is not LookedUp page)
+        {
+            return reply;
+        }
 
-    /// <summary>Whether a row of the reply is an entry of the index, and not a value that it does not cover.</summary>
-    public bool IsEntry(Key key) => BinaryPrimitives.ReadInt32BigEndian(key.Span[Start.Span.Length..]) == Index;
+        if (lookup.Content != ScanContent.Values && !page.Uncovered.IsEmpty)
+        {
+            return new Rejected(RejectReason.CollectionChanged, "the index does not cover all values yet");
+        }
 
-    public Key PlaceOf(Key key) => Key.Of(key.Memory[(Start.Span.Length + sizeof(int))..]);
+        // A scanned row must have a revision, although a listing of places reads none.
+        var (start, uncovered) = (StartOf(lookup, IndexOf(lookup)), StartOf(lookup, Coverage.Index));
+        return new Scanned(
+            [
+                .. page.Uncovered.Select(
+                    row => row with { Key = KeyOf(uncovered, IndexPlace.Of([0], row.Key.Span).Span) }),
+                .. page.Rows.Select(row => new ScannedRow(
+                    KeyOf(start, row.Key.Span), new(Math.Max(1, row.Revision.Value)), row.Value)),
+            ],
+            page.Skipped + page.Uncovered.Length + page.Rows.Length,
+            page.Next is { } next ? KeyOf(start, next.Span) : null)
+        {
+            Seen = page.Seen,
+            Mark = page.Mark,
+        };
+    }
 
-    private static Key StartOf(CollectionKeys keys, Revision definition)
+    /// <summary>The reverse of <see cref="ToScanned"/>.</summary>
+    public static KvReply ToLookedUp(Lookup lookup, KvReply reply)
+    {
+        if (reply is not Scanned page)
+        {
+            return reply;
+        }
+
+        var start = StartOf(lookup, IndexOf(lookup));
+        var rows = page.Rows.ToLookup(row => row.Key.Span.StartsWith(start));
+        return new LookedUp(
+            [.. rows[true].Select(row => row with { Key = PlaceOf(row.Key) })],
+            lookup.Content == ScanContent.Count ? page.Count : 0,
+            page.Next is { } next ? PlaceOf(next) : null)
+        {
+            Uncovered = [.. rows[false].Select(row => row with { Key = Key.Of(IndexPlace.IdOf(row.Key.Span)) })],
+            Seen = page.Seen,
+            Mark = page.Mark,
+            IsOfScan = true,
+        };
+
+        Key PlaceOf(Key key) => Key.Of(key.Memory[start.Length..]);
+    }
+
+    private static int IndexOf(Lookup lookup) => lookup.Query.Order.Parts[0].Index;
+
+    private static Key KeyOf(byte[] start, ReadOnlySpan<byte> place) => Key.Of((byte[])[.. start, .. place]);
+
+    private static byte[] StartOf(Lookup lookup, int index)
     {
         Span<byte> revision = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(revision, definition.Value);
-        return keys.Lookup(revision);
+        BinaryPrimitives.WriteInt64BigEndian(revision, lookup.Definition.Value);
+        return [.. lookup.Keys.Lookup(revision).Span, .. IndexPlace.StartOfIndex(index)];
     }
 }

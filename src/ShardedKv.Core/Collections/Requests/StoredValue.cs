@@ -26,6 +26,11 @@ internal sealed record StoredValue(
     private const int EntryField = 2;
     private const int LocalEntryField = 3;
     private const int VersionField = 4;
+    private const int ReplacesField = 5;
+
+    /// <summary>In a put, the revision that the stored value must have; otherwise 0. The shard does not store it.
+    /// </summary>
+    public long Replaces { get; init; }
 
     /// <returns>Null if nothing is stored.</returns>
     /// <exception cref="CoreFormatException">The bytes are no such value.</exception>
@@ -36,7 +41,7 @@ internal sealed record StoredValue(
             return null;
         }
 
-        var (payload, version) = (default(ReadOnlyMemory<byte>), 0L);
+        var (payload, version, replaces) = (default(ReadOnlyMemory<byte>), 0L, 0L);
         ImmutableArray<Key>.Builder? global = null, local = null;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -55,13 +60,19 @@ internal sealed record StoredValue(
                 case VersionField:
                     version = reader.ReadNumber(type);
                     break;
+                case ReplacesField:
+                    replaces = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
             }
         }
 
-        return new(payload, global?.DrainToImmutable() ?? [], local?.DrainToImmutable() ?? [], version);
+        return new(payload, global?.DrainToImmutable() ?? [], local?.DrainToImmutable() ?? [], version)
+        {
+            Replaces = replaces,
+        };
 
         static Key EntryOf(ReadOnlyMemory<byte> bytes) => bytes.Length > sizeof(int) && Key.TryOf(bytes, out var key)
             ? key
@@ -117,7 +128,8 @@ internal sealed record StoredValue(
     public byte[] Encode()
     {
         var entryBytes = Entries.Concat(LocalEntries).Sum(entry => WireWriter.SizeOfBytes(entry.Span.Length));
-        var bytes = new byte[WireWriter.SizeOfMessage(Payload.Length) + entryBytes + WireWriter.SizeOfNumber(Version)];
+        var bytes = new byte[WireWriter.SizeOfMessage(Payload.Length) + entryBytes + WireWriter.SizeOfNumber(Version)
+            + WireWriter.SizeOfNumber(Replaces)];
         var writer = new WireWriter(bytes);
         writer.Message(PayloadField, Payload.Length);
         writer.Raw(Payload.Span);
@@ -132,6 +144,7 @@ internal sealed record StoredValue(
         }
 
         writer.Number(VersionField, Version);
+        writer.Number(ReplacesField, Replaces);
         return bytes;
     }
 }

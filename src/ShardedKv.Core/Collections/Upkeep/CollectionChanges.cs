@@ -7,12 +7,13 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Drops indexes, and migrates and drops collections. None of this needs the application's classes.</summary>
 /// <remarks>Each begins with a change of the definition, which the fences then make binding. What follows can be
 /// repeated, so a call that failed is finished by the next one.</remarks>
-internal sealed class CollectionChanges(CollectionStore view)
+internal sealed class CollectionChanges(CollectionStore view, IProgress<long>? progress = null)
 {
     private const int DeletesAtOnce = 400;
 
     private readonly CollectionStore _store = view.Current;
     private readonly CollectionNotes _notes = new(view.Current);
+    private readonly StepCount _done = new(progress);
 
     /// <summary>All collections of a store, in the order of their names.</summary>
     public static IAsyncEnumerable<(CollectionStore Store, StoredCollection Definition)> AllAsync(
@@ -46,8 +47,11 @@ internal sealed class CollectionChanges(CollectionStore view)
         var before = await _store.ChangeAsync(
             stored => stored?.Find(name) is { } index ? stored with { Indexes = stored.Indexes.Remove(index) } : stored,
             cancellation).ConfigureAwait(false);
-        await _notes.RemoveAsync(NoteKind.FailedBuild, note => note.Index == name, cancellation).ConfigureAwait(false);
-        await _notes.RemoveAsync(NoteKind.Duplicate, note => note.Index == name, cancellation).ConfigureAwait(false);
+        foreach (var kind in Enum.GetValues<NoteKind>())
+        {
+            await _notes.RemoveAsync(kind, note => note.Index == name, cancellation).ConfigureAwait(false);
+        }
+
         await RemoveUnusedEntriesAsync(cancellation).ConfigureAwait(false);
         return before?.Find(name) is not null;
     }
@@ -121,14 +125,13 @@ internal sealed class CollectionChanges(CollectionStore view)
     /// uncovered, so that a program computes its field. Otherwise that field is taken to be null.</param>
     public Task AddLocalEntriesAsync(bool mayLackFields, CancellationToken cancellation)
     {
-        var ids = _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation)
-            .Where(row => row.Stored.Version == 0).Select(row => row.Id);
-        return new ValueRewrites(_store, FieldsOf).RunAsync(ids, cancellation);
+        var values =
+            _store.ValuesAsync(new Scan(_store.Keys.Values), cancellation).Where(row => row.Stored.Version == 0);
+        return new ValueRewrites(_store, FieldsOf, _done).RunAsync(values, cancellation);
 
-        List<Key>? FieldsOf(StoredCollection definition, StoredIndex index, Key id, StoredValue value) =>
-            value.FieldsIn(definition, index, id) is var fields && mayLackFields && value.Version == 0 && fields is []
-                ? null
-                : fields;
+        List<IndexFields> FieldsOf(StoredCollection definition, Key id, StoredValue value) =>
+            ValueRewrites.NamedFields(definition, id, value)
+                .FindAll(one => !(mayLackFields && value.Version == 0 && one.Fields is []));
     }
 
     /// <summary>Removes the entries of all indexes that were dropped or migrated, also by interrupted calls.</summary>
@@ -143,9 +146,9 @@ internal sealed class CollectionChanges(CollectionStore view)
                 .AllAsync((range, _) => TryDeleteAsync(range, definition, cancellation), cancellation)
                 .ConfigureAwait(false))
             {
-                var stale =
-                    _store.IdsByCoverageAsync(coverage => HasOthers(coverage.ToArray(), definition), cancellation);
-                await ValueRewrites.KeepingFields(_store).RunAsync(stale, cancellation).ConfigureAwait(false);
+                var stale = new CoverageLookups(_store, coverage => HasOthers(coverage, definition));
+                await new ValueRewrites(_store, ValueRewrites.NamedFields, _done)
+                    .RunAsync(stale.ValuesAsync(cancellation), cancellation).ConfigureAwait(false);
                 return;
             }
         }
@@ -153,7 +156,8 @@ internal sealed class CollectionChanges(CollectionStore view)
         Key KeyOf(int number) => _store.Keys.Entry(IndexPlace.StartOfIndex(number));
 
         static bool HasOthers(byte[] coverage, StoredCollection definition) =>
-            definition.Indexes.Count(index => Coverage.Has(coverage, index.Number)) < Coverage.CountOf(coverage);
+            definition.Indexes.SelectMany(index => (int[])[index.Number, index.NumberOfNulls])
+                .Count(number => Coverage.Has(coverage, number)) < Coverage.CountOf(coverage);
     }
 
     /// <returns>False if the definition has changed, so that the keys may be in use again.</returns>
@@ -164,7 +168,7 @@ internal sealed class CollectionChanges(CollectionStore view)
 
         // A replica reads each value that it deletes, so a step has to know their sizes.
         var steps = _store.Whole.RowsAsync(new Scan(range), cancellation)
-            .InSteps(DeletesAtOnce, row => row.Key.Span.Length + row.Value.Length, cancellation);
+            .InSteps(() => DeletesAtOnce, row => row.Key.Span.Length + row.Value.Length, cancellation);
         await foreach (var some in steps.ConfigureAwait(false))
         {
             var deletion = new Transaction([unchanged], [.. some.Select(row => new Delete(row.Key))], []);
@@ -173,6 +177,8 @@ internal sealed class CollectionChanges(CollectionStore view)
             {
                 return false;
             }
+
+            _done.Add(some.Count);
         }
 
         return true;

@@ -11,6 +11,10 @@ internal enum NoteKind
     /// <summary>A build or a migration could not add a value to an index.</summary>
     FailedBuild = 'b',
 
+    /// <summary>A program computes other fields than an index has stored. Each index has its own such note.
+    /// </summary>
+    Changed = 'c',
+
     /// <summary>A recovery or a restore has left two values with the same unique field.</summary>
     Duplicate = 'd',
 
@@ -41,6 +45,13 @@ internal sealed class CollectionNotes(CollectionStore store)
             ? Decode(kind, found.Value)
             : null;
 
+    public async Task<List<CollectionNote>> ReadAllAsync(NoteKind kind, CancellationToken cancellation) =>
+        kind == NoteKind.Changed
+            ? await store.Whole.RowsAsync(new Scan(store.Keys.OwnNotes), cancellation)
+                .Where(row => row.Key.Span[^1] == (byte)kind).Select(row => Decode(kind, row.Value))
+                .ToListAsync(cancellation).ConfigureAwait(false)
+            : await ReadAsync(kind, cancellation).ConfigureAwait(false) is { } only ? [only] : [];
+
     /// <summary>Puts ask this, so any replica may answer.</summary>
     public async Task<bool> HasDuplicateAsync(CancellationToken cancellation) =>
         await store.Whole.SendAsync(
@@ -50,16 +61,18 @@ internal sealed class CollectionNotes(CollectionStore store)
     public async Task WriteAsync(CollectionNote note, CancellationToken cancellation)
     {
         var text = $"{note.Index}\n{note.Text[..Math.Min(note.Text.Length, LettersMax)]}";
-        await SendAsync(new Put(store.Keys.Note((char)note.Kind), Encoding.UTF8.GetBytes(text)), cancellation)
-            .ConfigureAwait(false);
+        await SendAsync(new Put(KeyOf(note), Encoding.UTF8.GetBytes(text)), cancellation).ConfigureAwait(false);
     }
 
     /// <param name="isSettled">Null removes any note of the kind.</param>
     public async Task RemoveAsync(NoteKind kind, Func<CollectionNote, bool>? isSettled, CancellationToken cancellation)
     {
-        if (await ReadAsync(kind, cancellation).ConfigureAwait(false) is { } note && isSettled?.Invoke(note) != false)
+        foreach (var note in await ReadAllAsync(kind, cancellation).ConfigureAwait(false))
         {
-            await SendAsync(new Delete(store.Keys.Note((char)kind)), cancellation).ConfigureAwait(false);
+            if (isSettled?.Invoke(note) != false)
+            {
+                await SendAsync(new Delete(KeyOf(note)), cancellation).ConfigureAwait(false);
+            }
         }
     }
 
@@ -68,6 +81,9 @@ internal sealed class CollectionNotes(CollectionStore store)
         var lines = Encoding.UTF8.GetString(bytes.Span).Split('\n', 2);
         return new(kind, lines[0], lines[^1]);
     }
+
+    private Key KeyOf(CollectionNote note) =>
+        store.Keys.Note((char)note.Kind, note.Kind == NoteKind.Changed ? note.Index : "");
 
     private ValueTask<KvReply> SendAsync(KvWrite write, CancellationToken cancellation) =>
         store.Whole.SendAsync(new Transaction([], [write], []), cancellation);

@@ -7,13 +7,14 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Adds the values that this program's indexes lack.</summary>
 /// <remarks>Once an index is in the stored definition and the fences are raised, every put maintains it, is refused, or
 /// leaves a value that does not cover it. So one pass that begins afterwards completes it.</remarks>
-internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore view)
+internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore view, IProgress<long>? progress = null)
 {
     /// <summary>The collections in which a lookup of this process is covering values.</summary>
     private static readonly ConcurrentDictionary<(IKvStore Store, Key Name), bool> Covering = [];
 
     private readonly CollectionStore _store = view.Current;
     private readonly CollectionNotes _notes = new(view.Current);
+    private readonly StepCount _done = new(progress);
 
     /// <summary>The index for which a field was computed last, to name it if that fails.</summary>
     private string? _computed;
@@ -34,13 +35,12 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
                 await PassAsync(cancellation).ConfigureAwait(false);
             }
 
-            await CoverAsync(UncoveredAsync(OwnIn(_store.Remembered), cancellation), cancellation)
+            await CoverAsync(NumbersOf(OwnIn(_store.Remembered), index => index.HasNulls), cancellation)
                 .ConfigureAwait(false);
         }
         catch (KvException failure) when (_computed is { } index && failure is KvIndexException or KvValueException)
         {
-            var note = new CollectionNote(
-                NoteKind.FailedBuild, (failure as KvIndexException)?.Index ?? index, failure.Message);
+            var note = new CollectionNote(NoteKind.FailedBuild, Definitions.IndexIn(failure) ?? index, failure.Message);
             await _notes.WriteAsync(note, cancellation).ConfigureAwait(false);
             throw;
         }
@@ -50,12 +50,13 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
             .ConfigureAwait(false);
     }
 
-    /// <summary>Computes the fields that these values lack. They keep those of other programs' indexes.</summary>
-    public Task CoverAsync(IAsyncEnumerable<Key> ids, CancellationToken cancellation) =>
-        new ValueRewrites(_store, FieldsOf).RunAsync(ids, cancellation);
+    /// <summary>Computes the fields of all values that lack the entries with one of these numbers.</summary>
+    public Task CoverAsync(int[] numbers, CancellationToken cancellation) => numbers is []
+        ? Task.CompletedTask
+        : CoverAsync(CoverageLookups.Lacking(_store, numbers).ValuesAsync(cancellation), cancellation);
 
     /// <summary>Does nothing if another caller of this process is at it, and gives up at the first failure.</summary>
-    public async Task TryCoverAsync(Key[] ids, CancellationToken cancellation)
+    public async Task TryCoverAsync(IEnumerable<ValueOfId> values, CancellationToken cancellation)
     {
         var name = (_store.Whole.Whole, _store.Keys.Name);
         if (!Covering.TryAdd(name, true))
@@ -65,7 +66,7 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
 
         try
         {
-            await CoverAsync(ids.ToAsyncEnumerable(), cancellation).ConfigureAwait(false);
+            await CoverAsync(values.ToAsyncEnumerable(), cancellation).ConfigureAwait(false);
         }
         catch (KvException)
         {
@@ -75,6 +76,24 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         {
             Covering.TryRemove(name, out _);
         }
+    }
+
+    private static int[] NumbersOf(List<StoredIndex> indexes, Func<StoredIndex, bool> withNulls) =>
+        [.. indexes.Select(index => index.Number), .. indexes.Where(withNulls).Select(index => index.NumberOfNulls)];
+
+    private Task CoverAsync(IAsyncEnumerable<ValueOfId> values, CancellationToken cancellation) =>
+        new ValueRewrites(_store, FieldsOf, _done).RunAsync(values, cancellation);
+
+    /// <summary>This program's indexes that are new, and those that were built without their nulls. Rebuilding those
+    /// gives every value a new revision, so it waits until the upgrade is final.</summary>
+    private async Task<List<StoredIndex>> UnbuiltAsync(StoredCollection definition, CancellationToken cancellation)
+    {
+        var unbuilt = OwnIn(definition).FindAll(
+            index => !index.IsComplete || (!index.HasNulls && collection.Find(index)!.Shape.MayBeNull));
+        return unbuilt.Exists(index => index.IsComplete)
+            && await _store.IsBelowLookupsAsync(cancellation).ConfigureAwait(false)
+            ? unbuilt.FindAll(index => !index.IsComplete)
+            : unbuilt;
     }
 
     private List<StoredIndex> OwnIn(StoredCollection? definition) =>
@@ -88,7 +107,7 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
             return stored is null;
         }
 
-        return OwnIn(collection.Extend(stored)).Exists(index => !index.IsComplete)
+        return await UnbuiltAsync(collection.Extend(stored), cancellation).ConfigureAwait(false) is not []
             || await _notes.ReadAsync(NoteKind.Unchecked, cancellation).ConfigureAwait(false) is not null;
     }
 
@@ -112,11 +131,14 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
             return;
         }
 
-        var building = OwnIn(definition).FindAll(index => !index.IsComplete);
-        await CoverAsync(UncoveredAsync(building, cancellation), cancellation).ConfigureAwait(false);
+        var building = await UnbuiltAsync(definition, cancellation).ConfigureAwait(false);
+        await CoverAsync(NumbersOf(building, _ => true), cancellation).ConfigureAwait(false);
         var done =
             await building.ToAsyncEnumerable().Where(IsDoneAsync).ToListAsync(cancellation).ConfigureAwait(false);
-        await _store.ChangeAsync(stored => stored?.WithComplete(done), cancellation).ConfigureAwait(false);
+        await _store.ChangeAsync(
+            stored =>
+                stored?.WithChanged(done, index => index with { IsComplete = true, HasNulls = true }), cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>A pass can miss a value whose coverage others change meanwhile. Lookups find such a value anyway, but
@@ -125,17 +147,24 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         !index.IsUnique
         || await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
             is not { Layout: CollectionLayout.Local } now
-        || await new IndexPages(_store, now, index, [], []).CountAsync(cancellation).ConfigureAwait(false) is not null;
+        || now.Find(index.Name)?.Number != index.Number
+        || await IndexPages.Of(_store, now, index, [], []).CountAsync(cancellation)
+            .ConfigureAwait(false) is { Uncovered: [] };
 
-    private IAsyncEnumerable<Key> UncoveredAsync(List<StoredIndex> indexes, CancellationToken cancellation) =>
-        indexes.Count == 0 ? AsyncEnumerable.Empty<Key>() : _store.IdsByCoverageAsync(
-            coverage => coverage.ToArray() is var bytes && indexes.Exists(index => !Coverage.Has(bytes, index.Number)),
-            cancellation);
-
-    private List<Key>? FieldsOf(StoredCollection definition, StoredIndex index, Key id, StoredValue value)
+    /// <summary>A value keeps the fields that it names, also those of other programs' indexes.</summary>
+    private List<IndexFields> FieldsOf(StoredCollection definition, Key id, StoredValue value)
     {
-        _computed = value.Covers(index.Number) || collection.Find(index) is null ? _computed : index.Name;
-        return (value.Covers(index.Number) ? null : collection.Compute(_store, index, id, value))
-            ?? value.FieldsIn(definition, index, id);
+        var named = ValueRewrites.NamedFields(definition, id, value);
+        var lacking = OwnIn(definition).FindAll(
+            index => !value.Covers(index.Number) || named.Find(one => one.Index == index).KnownNulls is null);
+        if (lacking is [.., var last])
+        {
+            _computed = last.Name;
+            named.RemoveAll(one => lacking.Contains(one.Index));
+            named.AddRange(collection.Compute(_store, id, value, lacking));
+            named.Sort((one, other) => definition.Indexes.IndexOf(one.Index) - definition.Indexes.IndexOf(other.Index));
+        }
+
+        return named;
     }
 }

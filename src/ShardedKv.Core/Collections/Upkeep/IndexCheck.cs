@@ -1,83 +1,233 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <summary>Finds reasons why this program's lookups could miss values that an index has.</summary>
-internal sealed class IndexCheck<T>(KvCollection<T> collection, IKvStore store)
+/// <summary>Notices that this program computes other fields than an index has stored, so that its lookups would miss
+/// values. From then on they throw, and health warns.</summary>
+/// <remarks>Functions cannot be compared, only their results. A process compares a sample before its first lookup of an
+/// index, and every value that a lookup returns. <see cref="CheckAllAsync"/> compares all of them.</remarks>
+internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore store)
 {
     /// <summary>So many values are taken from each end, because IDs often grow with time.</summary>
     private const int SampleSize = 100;
 
-    private readonly CollectionStore _store = collection.In(store).Current;
+    /// <summary>One value is taken for each of so many different fields, which includes all members of most enums.
+    /// </summary>
+    private const int FieldsSampled = 64;
 
-    /// <summary>Computes the entries of some values again, and compares them with the stored ones.</summary>
-    /// <returns>At most one warning for each index.</returns>
-    public async Task<List<string>> SampleAsync(CancellationToken cancellation)
+    /// <summary>The check of a smaller collection costs less than the change of its definition that records it.
+    /// </summary>
+    private const int RecordedValuesMin = 10_000;
+
+    /// <returns>False if the index has disagreed, but has been dropped since.</returns>
+    /// <exception cref="KvIndexException">The index is known to disagree, or the sample shows it.</exception>
+    public async ValueTask<bool> RequireAsync(StoredIndex index, CancellationToken cancellation)
     {
-        var warnings = new Dictionary<StoredIndex, string>();
-        List<StoredIndex> indexes = [];
-        if (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
+        var key = KeyOf(index);
+        var verdict = store.Known.Verdicts.GetOrAdd(
+            key, static (_, with) => new(new(() => with.Check.SampleAsync(with.Index))), (Check: this, Index: index));
+        string? fault;
+        try
+        {
+            fault = await verdict.Fault.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception) when (verdict.Fault.IsFaulted)
+        {
+            store.Known.Verdicts.TryRemove(new(key, verdict));
+            throw;
+        }
+
+        if (fault is not null
+            && (await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false))?.Find(
+                index.Name)?.Number == index.Number)
+        {
+            await NoteAsync(index, verdict, fault).ConfigureAwait(false);
+            throw new KvIndexException(index.Name, fault);
+        }
+
+        return fault is null;
+    }
+
+    /// <summary>Records that a value has other fields in this program than in the store.</summary>
+    public KvIndexException Disagreement(StoredIndex index, Key id)
+    {
+        _ = DisagreeAsync(index, id);
+        return new(index.Name, MessageOf(index, id));
+    }
+
+    /// <param name="isPaced">It pauses for as long as it works, to leave room for the application.</param>
+    /// <returns>At most one warning for each index.</returns>
+    public async Task<List<string>> CheckAllAsync(bool isPaced, CancellationToken cancellation)
+    {
+        if (await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
         {
             return [];
         }
 
+        var (warnings, notes) = (new Dictionary<int, string>(), new CollectionNotes(store));
+        var noted = await notes.ReadAllAsync(NoteKind.Changed, cancellation).ConfigureAwait(false);
+        List<StoredIndex> agreeing = [];
         foreach (var stored in definition.Indexes)
         {
             try
             {
                 collection.CheckPuts(definition, stored);
-                indexes.AddRange(stored.IsComplete && collection.Find(stored) is not null ? [stored] : []);
+                if (stored.IsComplete && collection.Find(stored) is { } own
+                    && (own.Build != stored.CheckedBy || noted.Exists(note => note.Index == own.Name)))
+                {
+                    agreeing.Add(stored);
+                }
             }
             catch (KvIndexException different)
             {
-                warnings[stored] = different.Message;
+                warnings[stored.Number] = different.Message;
             }
         }
 
-        if (indexes.Count == 0)
+        // This build's puts may differ from those of the last one, so after a rollback that one has to check again.
+        await RecordAsync(agreeing.FindAll(index => index.CheckedBy != ""), _ => "", cancellation)
+            .ConfigureAwait(false);
+        var (count, worked) = (0L, Stopwatch.StartNew());
+        var values = agreeing.Count == 0 ? AsyncEnumerable.Empty<ValueOfId>()
+            : store.ValuesAsync(new Scan(store.Keys.Values), cancellation);
+        await foreach (var row in values.TakeWhile(_ => agreeing.Count > 0).ConfigureAwait(false))
         {
-            return [.. warnings.Values];
+            while (FaultOf(definition, agreeing, row) is var (index, failure))
+            {
+                agreeing.Remove(index);
+                warnings[index.Number] = failure ?? await DisagreeAsync(index, row.Id).ConfigureAwait(false);
+            }
+
+            if (++count % StepPace.PutsMax == 0 && isPaced)
+            {
+                await Task.Delay(worked.Elapsed, cancellation).ConfigureAwait(false);
+                worked.Restart();
+            }
         }
 
-        var first = new Scan(_store.Keys.Values) { Limit = SampleSize };
-        var sample = _store.ValuesAsync(first, cancellation).Take(SampleSize)
-            .Concat(_store.ValuesAsync(first with { Descending = true }, cancellation).Take(SampleSize));
-        await foreach (var row in sample.ConfigureAwait(false))
+        await notes.RemoveAsync(NoteKind.Changed, note => agreeing.Exists(one => one.Name == note.Index), cancellation)
+            .ConfigureAwait(false);
+        await RecordAsync(
+            count >= RecordedValuesMin ? agreeing : [], index => collection.Find(index)!.Build, cancellation)
+            .ConfigureAwait(false);
+
+        // An index that was dropped meanwhile has lost entries for that reason.
+        var remaining = (await store.ReadDefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes ?? [];
+        return [.. remaining.Select(index => warnings.GetValueOrDefault(index.Number)).OfType<string>()];
+    }
+
+    private (Key, int, string) KeyOf(StoredIndex index) =>
+        (store.Keys.Name, index.Number, collection.Find(index)!.Build);
+
+    private string MessageOf(StoredIndex index, Key id) =>
+        $"The index '{index.Name}' of '{collection.Name}' computes another field for '{TextKeys.Excerpt(id)}' than it "
+        + "has stored, so its function or an enum has changed. Add the changed index under a new name, and drop the "
+        + "old one. If you only drop it, the program builds it anew.";
+
+    private Task RecordAsync(
+        List<StoredIndex> indexes, Func<StoredIndex, string> checkedBy, CancellationToken cancellation) =>
+        indexes is [] ? Task.CompletedTask : store.ChangeAsync(
+            stored => stored?.WithChanged(indexes, index => index with { CheckedBy = checkedBy(index) }), cancellation);
+
+    private async Task<string> DisagreeAsync(StoredIndex index, Key id)
+    {
+        var fault = MessageOf(index, id);
+        var verdict = store.Known.Verdicts[KeyOf(index)] = new(new(Task.FromResult<string?>(fault)));
+        await NoteAsync(index, verdict, fault).ConfigureAwait(false);
+        return fault;
+    }
+
+    private async Task NoteAsync(StoredIndex index, IndexVerdict verdict, string fault)
+    {
+        try
         {
-            foreach (var stored in indexes.Where(index => !warnings.ContainsKey(index)))
+            var writer = new CollectionStore(store.Unfenced.WithTimeout(TimeSpan.FromSeconds(1)), store.Keys);
+            await (verdict.IsTimeForNote()
+                ? new CollectionNotes(writer)
+                    .WriteAsync(new(NoteKind.Changed, index.Name, fault), CancellationToken.None)
+                : Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (KvException)
+        {
+            // A reader may be unable to write. Its lookups throw all the same.
+        }
+    }
+
+    /// <summary>It serves all callers that wait for it, so none of them can cancel it.</summary>
+    private async Task<string?> SampleAsync(StoredIndex index)
+    {
+        if (await store.ReadDefinitionAsync(CancellationToken.None).ConfigureAwait(false) is not { } definition
+            || definition.Find(index.Name)?.Number != index.Number)
+        {
+            return null;
+        }
+
+        var first = new Scan(store.Keys.Values) { Limit = SampleSize };
+        IAsyncEnumerable<ValueOfId>[] parts =
+        [
+            OfDifferentFieldsAsync(definition, index), store.ValuesAsync(first, CancellationToken.None),
+            store.ValuesAsync(first with { Descending = true }, CancellationToken.None),
+        ];
+        foreach (var part in parts)
+        {
+            // A value that cannot be read fails only the lookups that return it.
+            var bytes = 0;
+            await foreach (var row in part.Take(SampleSize).TakeWhile(_ => bytes < Steps.BytesMax)
+                .ConfigureAwait(false))
             {
-                if (FaultOf(definition, stored, row) is { } fault)
+                bytes += row.Stored.Payload.Length;
+                if (FaultOf(definition, [index], row) is (_, null))
                 {
-                    warnings[stored] = fault;
+                    return MessageOf(index, row.Id);
                 }
             }
         }
 
-        // An index that was dropped meanwhile has lost entries for that reason.
-        var remaining = (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false))?.Indexes ?? [];
-        return [.. remaining.Select(warnings.GetValueOrDefault).OfType<string>()];
+        return null;
     }
 
-    /// <summary>The warnings about what this process has put, found or asked for so far.</summary>
-    public IEnumerable<string> LocalTimes() =>
-        from index in collection.Indexes
-        where index.HasMetLocalTime
-        select $"The index '{index.Name}' of '{collection.Name}' has got a DateTime in local time. It compares that as "
-            + "an instant, so it differs from an equal DateTime of another Kind. Use UTC, DateOnly or DateTimeOffset "
-            + "in the field and in its queries.";
+    private async IAsyncEnumerable<ValueOfId> OfDifferentFieldsAsync(StoredCollection definition, StoredIndex index)
+    {
+        byte[] from = [];
+        for (var count = 0; count < FieldsSampled && await IndexPages.Of(store, definition, index, from, null)
+            .ReadAsync(null, 1, 0, hasRepeats: true, CancellationToken.None).ConfigureAwait(false)
+            is { Entries: [var (place, id, found), ..] }; count++)
+        {
+            yield return new(id, StoredValue.Decode(found.Value)!, found.Revision);
+            from = FieldEncoding.Behind(IndexPlace.FieldOf(place.Span).ToArray());
+        }
+    }
 
-    private string? FaultOf(StoredCollection definition, StoredIndex index, ValueOfId row)
+    /// <returns>An index that does not agree about the value, and the message if its field cannot be computed.
+    /// </returns>
+    private (StoredIndex Index, string? Failure)? FaultOf(
+        StoredCollection definition, List<StoredIndex> indexes, ValueOfId row)
     {
         try
         {
-            return row.Stored.FieldsIn(definition, index, row.Id) is { } stored
-                && !collection.Compute(_store, index, row.Id, row.Stored)!.ToHashSet().SetEquals(stored)
-                    ? collection.ChangedFunction(index.Name, row.Id)
-                    : null;
+            foreach (var own in indexes.Count == 0 ? [] : collection.Compute(store, row.Id, row.Stored, indexes))
+            {
+                // After a recovery, a global index can lack a value. Its migration adds that.
+                if (row.Stored.KnownIn(definition, own.Index, row.Id) is { } stored
+                    && (row.Stored.Version > 0 || stored.Fields.Count > 0)
+                    && !(AreSame(own.Fields, stored.Fields) && AreSame(own.Nulls!, stored.Nulls ?? own.Nulls!)))
+                {
+                    return (own.Index, null);
+                }
+            }
+
+            return null;
         }
         catch (KvException failure)
         {
-            return failure.Message;
+            return (indexes.Find(index => index.Name == Definitions.IndexIn(failure)) ?? indexes[0], failure.Message);
         }
+
+        static bool AreSame(IReadOnlyList<Key> one, IReadOnlyList<Key> other) =>
+            one.SequenceEqual(other) || one.ToHashSet().SetEquals(other);
     }
 }

@@ -1,25 +1,53 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
-/// <returns>The fields that a value is to have in an index; null if they are not known.</returns>
-internal delegate List<Key>? FieldSource(StoredCollection definition, StoredIndex index, Key id, StoredValue value);
+/// <returns>The fields that a value is to have, in the indexes for which they are known.</returns>
+internal delegate List<IndexFields> FieldSource(StoredCollection definition, Key id, StoredValue value);
 
 /// <summary>Writes values again by the present definition, with their content unchanged.</summary>
-internal sealed class ValueRewrites(CollectionStore store, FieldSource source)
+internal sealed class ValueRewrites(CollectionStore store, FieldSource source, StepCount done)
 {
-    private const int ValuesAtOnce = 64;
+    private readonly StepPace _pace = new();
 
-    /// <summary>The values keep the fields that they name, so no program's function is needed.</summary>
-    public static ValueRewrites KeepingFields(CollectionStore store) =>
-        new(store, static (definition, index, id, value) => value.FieldsIn(definition, index, id));
+    /// <summary>A value keeps the fields that it names, so no program's function is needed.</summary>
+    public static List<IndexFields> NamedFields(StoredCollection definition, Key id, StoredValue value) =>
+        [.. definition.Indexes.Select(index => value.KnownIn(definition, index, id)).OfType<IndexFields>()];
 
-    public async Task RunAsync(IAsyncEnumerable<Key> ids, CancellationToken cancellation)
-    {
-        await foreach (var some in ids.Chunk(ValuesAtOnce).WithCancellation(cancellation).ConfigureAwait(false))
+    /// <param name="values">They may have changed since they were read.</param>
+    public Task RunAsync(IAsyncEnumerable<ValueOfId> values, CancellationToken cancellation) => values
+        .InSteps(_pace.Puts, row => row.Stored.Payload.Length + row.Id.Span.Length, cancellation)
+        .Select(async (List<ValueOfId> step, CancellationToken _) =>
         {
-            await Task.WhenAll(some.Select(id => RewriteAsync(id, cancellation))).ConfigureAwait(false);
+            var definition = await store.DefinitionToWriteAsync(cancellation).ConfigureAwait(false);
+            return step.ConvertAll(row => (row.Id, Put: definition is null ? null : AsRequest(definition, row)));
+        })
+        .RunEachAsync(async step =>
+        {
+            await store.PutEachAsync(
+                _pace, step, one => one.Put, one => RewriteAsync(one.Id, cancellation), cancellation)
+                .ConfigureAwait(false);
+            done.Add(step.Count);
+        });
+
+    /// <summary>A put that the shard refuses if the value has changed.</summary>
+    /// <returns>Null if the value needs a transaction, for example to reserve a unique field.</returns>
+    private Put? AsRequest(StoredCollection definition, ValueOfId row)
+    {
+        // A node below the level would ignore the revision.
+        if (definition.Layout != CollectionLayout.Local || !store.HasAnsweredLookup)
+        {
+            return null;
         }
+
+        var (next, _) = CollectionWriter.Checked(
+            store, definition, row.Id, row.Stored.Payload, source(definition, row.Id, row.Stored));
+        return next.Entries.SequenceEqual(row.Stored.Entries)
+            && !next.LocalEntries.SequenceEqual(row.Stored.LocalEntries)
+            ? new(store.Keys.Value(row.Id.Span), (next with { Replaces = row.Revision.Value }).Encode())
+            : null;
     }
 
     private Task RewriteAsync(Key id, CancellationToken cancellation) => store.Whole.TransactAsync(
@@ -39,13 +67,7 @@ internal sealed class ValueRewrites(CollectionStore store, FieldSource source)
             return;
         }
 
-        List<IndexFields> known =
-        [
-            .. from index in definition.Indexes
-               let fields = source(definition, index, id, value)
-               where fields is not null
-               select new IndexFields(index, fields),
-        ];
+        var known = source(definition, id, value);
         var next = definition.ValueOf(id, value.Payload, known);
         if (value.Version > definition.Version || !next.LocalEntries.SequenceEqual(value.LocalEntries)
             || next.Entries.Except(value.Entries).Any())

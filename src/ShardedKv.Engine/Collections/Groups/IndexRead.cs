@@ -10,29 +10,28 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Collections;
 
-/// <summary>Answers one <see cref="LookupRange"/> from the snapshots of one or more groups.</summary>
-/// <remarks>The read merges the groups' index rows first, and so loads only the values that are on the page.</remarks>
-/// <param name="bytesMax">As <see cref="ScanShard.BytesMax"/>.</param>
-internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, params IndexSource[] sources)
+/// <summary>Answers one <see cref="Lookup"/> from the snapshots of one or more groups.</summary>
+/// <remarks>The read merges the groups' matches first, and so loads only the values that are on the page.</remarks>
+/// <param name="bytesMax">The most bytes of places and values in the reply.</param>
+internal sealed class IndexRead(LookupScope scope, int bytesMax, params IndexSource[] sources) : IDisposable
 {
-    /// <summary>A reply ends after it has skipped about this many index rows of shards that the lookup does not
-    /// read.</summary>
-    private const int SkippedRowsMax = 20_000;
-
-    private readonly byte[] _start = IndexRows.StartOf(lookup.Keys.Name.Span);
-    private readonly Key _values = lookup.Keys.Value([]);
-    private readonly ImmutableArray<ScannedRow>.Builder _rows =
-        ImmutableArray.CreateBuilder<ScannedRow>(Math.Min(scan.Limit, 32));
-
+    private readonly Lookup _lookup = scope.Lookup;
+    private readonly int[] _indexes = IndexesOf(scope.Lookup.Query);
+    private readonly List<ScannedRow> _uncovered = [];
+    private IdSet? _uncoveredIds;
     private int _bytes;
+
+    /// <summary>Whether the page has ended at <see cref="LookupScope.WorkMax"/>.</summary>
+    public bool IsCutShort { get; private set; }
 
     /// <param name="isCurrent">Whether the read's tier must reflect what other clients have already been told. That
     /// holds for every tier but the eventual and session tiers.</param>
     /// <returns>A page without revision marks, or a refusal.</returns>
-    public KvReply Read(KeyHashing hashing, bool isCurrent)
+    public KvReply Read(bool isCurrent)
     {
-        var definition = lookup.Keys.Definition(0);
-        var hash = RoutingKey.Of(definition.Span, hashing);
+        var definition = _lookup.Keys.Definition(0);
+        var hash = RoutingKey.Of(definition.Span, scope.Hashing);
+        var fits = true;
         foreach (var source in sources)
         {
             if (source.ShardOf(hash) is { } owner && !HasDefinition(definition, owner, source.Snapshot, isCurrent))
@@ -40,26 +39,36 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
                 return Rejections.Of(RejectReason.CollectionChanged);
             }
 
-            if (lookup.Index != Coverage.Index && !TryAddUncovered(source))
-            {
-                // A transaction that has committed in another shard may have replaced those values already.
-                return LockRefusal(new([], 0, null), isCurrent)
-                    ?? (KvReply)Rejections.Of(RejectReason.CollectionChanged);
-            }
+            fits = fits && TryAddUncovered(source);
         }
 
-        var page = Page();
-        return LockRefusal(page, isCurrent) ?? (KvReply)page;
+        // A value that is covered between two steps of a count could be counted in both, or in neither.
+        var page = fits ? Page() : null;
+        var isRefused = page is null
+            || (_uncovered.Count > 0 && _lookup.Content == ScanContent.Count
+                && (_lookup.After ?? page.Next) is not null);
+
+        // A transaction that has committed in another shard may have replaced the uncovered values already.
+        return LockRefusal(page?.Next, isCurrent)
+            ?? (isRefused ? Rejections.Of(RejectReason.CollectionChanged) : (KvReply)page!);
     }
 
+    public void Dispose() => _uncoveredIds?.Dispose();
+
+    /// <summary>The numbers that a value's <see cref="Coverage"/> must have.</summary>
+    private static int[] IndexesOf(IndexQuery query) => query is { Others.IsEmpty: true, Order.Parts: [var only] }
+        ? only.Index == Coverage.Index ? [] : [only.Index]
+        : [.. query.Parts.Select(static part => part.Index).Where(static index => index != Coverage.Index).Distinct()];
+
+    /// <param name="last">The place at which the page ends.</param>
     /// <returns>Null if the read need not wait for any prepared transaction.</returns>
-    private KeyLocked? LockRefusal(Scanned page, bool isCurrent)
+    private KeyLocked? LockRefusal(Key? last, bool isCurrent)
     {
         foreach (var source in isCurrent ? sources : [])
         {
             foreach (var shard in source.WithLocks)
             {
-                if (MayChange(shard.Owned, source.Snapshot, page))
+                if (MayChange(shard.Owned, source.Snapshot, last))
                 {
                     return LockedKeys.Refusal(shard.Owned, source.Snapshot);
                 }
@@ -75,129 +84,165 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
     {
         var stored = StoreKeys.Value(owner.ValuePrefix, key.Span);
         var revision = IListsRows.TryGetPopular(snapshot, stored, out var row) ? ValueRow.RevisionOf(row) : default;
-        return revision == lookup.Definition || (!isCurrent && revision < lookup.Definition);
+        return revision == _lookup.Definition || (!isCurrent && revision < _lookup.Definition);
     }
 
-    /// <summary>Adds to the reply the values that have not been indexed for the lookup's index. It visits each distinct
-    /// <see cref="Coverage"/> once. Usually there is only one, and it includes the index.</summary>
+    /// <summary>Adds to the reply the values that one of the lookup's indexes does not cover. It visits each distinct
+    /// <see cref="Coverage"/> once. Usually there is only one, and it includes them all.</summary>
     /// <returns>False if the uncovered values would fill half of the reply. The client then has to index them.
     /// </returns>
     private bool TryAddUncovered(IndexSource source)
     {
         var (known, applied) = (source.Coverages, source.Snapshot.Applied.Index);
-        if (known.AllHave(lookup.Keys.Name.Span, lookup.Index, applied))
+        if (known.AllHave(_lookup.Keys.Name.Span, _indexes, applied))
         {
             return true;
         }
 
         List<byte[]> coverages = [];
-        byte[] first = [.. _start, .. IndexPlace.StartOfIndex(Coverage.Index)];
-        var (end, coverageAt) = (StoreKeys.EndOf(first), first.Length);
-        while (source.Rows(first, end, rowsExpected: 1).FirstOrDefault().Key is { IsEmpty: false } found)
+        for (byte[] from = []; RowsOf(from, null, rowsExpected: 1) is var first && first.MoveNext();)
         {
-            var coverage = IndexPlace.FieldOf(found.Span[coverageAt..^IndexOwner.Bytes]);
-            byte[] behind = [.. found.Span[..(coverageAt + coverage.Length)], 1];
-            foreach (var (key, _) in Coverage.Has(coverage, lookup.Index) ? [] : source.Rows(first, behind, scan.Limit))
+            var coverage = IndexPlace.FieldOf(first.Current.Span[..^IndexOwner.Bytes]).ToArray();
+            coverages.Add(coverage);
+            from = FieldEncoding.Behind(coverage);
+            for (var rows = Coverage.HasAll(coverage, _indexes) ? null : RowsOf(coverage, from, _lookup.Limit);
+                rows?.MoveNext() == true;)
             {
-                if (source.OwnerOf(key.Span) is { } shard
-                    && (scan.Content != ScanContent.Values || !TryAdd(RowOf(key, shard, source), bytesMax / 2)))
+                if (source.OwnerOf(rows.Current.Span) is { } shard
+                    && !TryAddUncovered(rows.Current.Span[..^IndexOwner.Bytes], shard, source))
                 {
                     return false;
                 }
             }
-
-            coverages.Add(coverage.ToArray());
-            first = behind;
         }
 
-        known.Found(lookup.Keys.Name.Span, coverages, applied);
+        known.Found(_lookup.Keys.Name.Span, coverages, applied);
         return true;
+
+        KeyCursor RowsOf(byte[] from, byte[]? to, int rowsExpected) => source.Rows(
+            scope.Start, IndexQuery.Of(Coverage.Index, from, to).Order, descending: false, after: null, rowsExpected);
     }
 
-    private Scanned Page()
+    private bool TryAddUncovered(ReadOnlySpan<byte> place, OwnedShard shard, IndexSource source)
     {
-        var (first, end) = Bounds();
-        var (count, passed) = (0, 0);
-        var isCount = scan.Content == ScanContent.Count;
-        var countMax = isCount ? ShardScan.CountMax : scan.Limit;
-        foreach (var (source, key) in IndexSource.Merged(sources, first, end, countMax, scan.Descending))
+        var row = source.ValueRowOf(shard, scope.Values, IndexPlace.EncodedIdOf(place));
+        (_uncoveredIds ??= new()).Add(IndexPlace.EncodedIdOf(place));
+        _uncovered.Add(new(Key.Of(IndexPlace.IdOf(place)), ValueRow.RevisionOf(row), ValueRow.ValueOf(row)));
+        return (_bytes += place.Length + row.Length) <= bytesMax / 2;
+    }
+
+    private LookedUp Page()
+    {
+        var toSkip = _lookup.Content == ScanContent.Count ? long.MaxValue : _lookup.Offset;
+        var wanted = (int)Math.Min(toSkip, Scan.LimitMax) + _lookup.Limit;
+        var share = (double)wanted / sources.Length;
+        var ofEach = Math.Min(wanted, (int)Math.Ceiling(share + Math.Sqrt(share)) + 1);
+        var matches = Array.ConvertAll(sources, source => new IndexMatches(source, scope, _uncoveredIds, ofEach));
+        try
         {
-            if (source.OwnerOf(key.Span) is not { } shard)
+            return Page(new([.. matches], _lookup.Query.IsDescending), toSkip);
+        }
+        finally
+        {
+            Array.ForEach(matches, static cursor => cursor.Dispose());
+        }
+    }
+
+    private LookedUp Page(MergedKeys<IndexMatches> merged, long toSkip)
+    {
+        var rows = ImmutableArray.CreateBuilder<ScannedRow>(Math.Min(_lookup.Limit, 32));
+        var (skipped, stopAt, passedTo) = (0L, default(Key?), default(Key?));
+        while (merged.MoveNext())
+        {
+            // The next page begins after a place, whatever the shard. Another copy of a shard can have a row at the
+            // same place as the served one, so this page must not end between the two.
+            var (cursor, place) = (merged.Source, Key.Of(merged.Current));
+            if (stopAt is { } last && last != place)
             {
-                // The next page begins after an index position, whatever the shard. So this page must not end while a
-                // served shard's row at the same position is still to come.
-                if (++passed >= SkippedRowsMax && !IsBeforeServedRow(key))
+                IsCutShort = true;
+                return Ended(last);
+            }
+
+            // Nor may it end before the other groups have caught up with one that has passed a run.
+            stopAt = cursor.IsExhausted && _lookup.Query.IsBetween(passedTo ?? place, null, place) ? place : stopAt;
+            if (cursor.IsMatch && skipped < toSkip)
+            {
+                skipped++;
+                if (cursor is { TestsNothing: true, IsExhausted: false }
+                    && PassRun(merged, toSkip - skipped) is > 0 and var count)
                 {
-                    return Ended(LookupKeyOf(key.Span));
+                    skipped += count;
+                    passedTo = _lookup.Query.IsBetween(Key.Of(cursor.Current), passedTo, null) ? Key.Of(cursor.Current)
+                        : passedTo;
                 }
             }
-            else if (!isCount && RowOf(key, shard, source) is var row && !TryAdd(row, bytesMax))
+            else if (cursor.IsMatch)
             {
-                if (count == 0)
+                // A place would keep a cached block or a part of a memtable alive.
+                var row = new ScannedRow(Key.Of(place.Span.ToArray()), default, default);
+                row = _lookup.Content == ScanContent.Keys ? row
+                    : row with { Revision = ValueRow.RevisionOf(cursor.Row), Value = ValueRow.ValueOf(cursor.Row) };
+                var fits = (_bytes += place.Span.Length + row.Value.Length) <= bytesMax;
+                if (fits || rows.Count == 0)
                 {
-                    _rows.Add(row with { Value = default });
+                    rows.Add(fits ? row : row with { Value = default });
                 }
 
-                return Ended(_rows[^1].Key);
-            }
-            else if (++count == countMax)
-            {
-                return Ended(LookupKeyOf(key.Span));
+                if (!fits || rows.Count == _lookup.Limit)
+                {
+                    return Ended(rows[^1].Key);
+                }
             }
         }
 
         return Ended(null);
 
-        Scanned Ended(Key? next) => new(_rows.ToImmutable(), isCount ? count : _rows.Count, next);
+        LookedUp Ended(Key? next) => new(rows.DrainToImmutable(), skipped, next) { Uncovered = [.. _uncovered] };
     }
 
-    private bool IsBeforeServedRow(ReadOnlyMemory<byte> key) =>
-        Array.Find(sources, source => source.Has(IndexOwner.OfRow(key.Span).Shard)) is { } serving
-        && key[..^IndexOwner.Bytes].ToArray() is var place
-        && serving.Rows(place, [.. place, 0xFF], rowsExpected: 2).Any(row => serving.OwnerOf(row.Key.Span) is not null);
-
-    private bool TryAdd(ScannedRow row, int pageBytesMax)
+    /// <summary>Lets the cursor that is first pass a run of matches. They are certain to be among those that are to be
+    /// skipped if they are at most its share of those, and no other cursor has more than its share before them.
+    /// </summary>
+    private int PassRun(MergedKeys<IndexMatches> merged, long toSkip)
     {
-        if ((_bytes += row.Key.Span.Length + row.Value.Length) > pageBytesMax)
+        var share = (int)Math.Min(toSkip / merged.Left.Length, int.MaxValue) - 1;
+        ReadOnlySpan<byte> bound = default;
+        foreach (var other in share <= 0 || _lookup.Content == ScanContent.Count ? [] : merged.Left)
         {
-            return false;
+            if (other != merged.Source && other.Ahead(share).Span is var ahead
+                && (bound.IsEmpty || (ahead.SequenceCompareTo(bound) > 0) == _lookup.Query.IsDescending))
+            {
+                bound = ahead;
+            }
         }
 
-        _rows.Add(row);
-        return true;
+        return share <= 0 ? 0 : merged.Source.Pass(share, bound);
     }
 
-    private ScannedRow RowOf(ReadOnlyMemory<byte> key, OwnedShard shard, IndexSource source)
+    /// <summary>Whether a prepared transaction would change the reply. It may have committed in another shard.
+    /// </summary>
+    private bool MayChange(OwnedShard shard, IStoreSnapshot snapshot, Key? last)
     {
-        var id = IndexPlace.EncodedIdOf(key.Span[..^IndexOwner.Bytes]);
-        Span<byte> stored = stackalloc byte[shard.ValuePrefix.Length + _values.Span.Length + id.Length];
-        shard.ValuePrefix.CopyTo(stored);
-        _values.Span.CopyTo(stored[shard.ValuePrefix.Length..]);
-        IndexPlace.DecodeId(id, stored[^id.Length..]);
-        Invariant.Holds(
-            IListsRows.TryGetPopular(source.Snapshot, stored, out var row),
-            "an index row of a served shard has its value");
-        var value = scan.Content == ScanContent.Values ? ValueRow.ValueOf(row) : default;
-        return new ScannedRow(LookupKeyOf(key.Span), ValueRow.RevisionOf(row), value);
-    }
-
-    /// <summary>Whether a prepared transaction would change the page. It may have committed in another shard.</summary>
-    private bool MayChange(OwnedShard shard, IStoreSnapshot snapshot, Scanned page)
-    {
-        var values = StoreKeys.Value(shard.LockPrefix, _values.Span);
+        var values = StoreKeys.Value(shard.LockPrefix, scope.Values.Span);
         foreach (var (locked, holder) in snapshot.Scan(values, StoreKeys.EndOf(values)))
         {
             var key = StoreKeys.KeyOf(locked);
             var writes = LockedKeys.PartOf(shard, holder, snapshot).View.Operations
                 .Where(operation => operation.Type.Access != Access.Read)
                 .Where(operation => operation.Key.Span.SequenceEqual(key.Span))
-                .Select(operation => operation.Value).ToList();
-            if (writes.Count > 0 && snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row))
+                .Select(operation => MatchesOf(key.Span, operation.Value, last)).ToList();
+            if (writes.Count == 0)
             {
-                writes.Add(ValueRow.ValueOf(row));
+                continue;
             }
 
-            if (writes.Exists(value => BelongsIn(page, key.Span, value)))
+            var stored = snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
+                ? MatchesOf(key.Span, ValueRow.ValueOf(row), last)
+                : 0;
+
+            // A count does not change with a value that matches before and after.
+            var unchanged = _lookup.Content == ScanContent.Count ? stored ?? 0 : 0;
+            if (stored != unchanged || writes.Exists(matches => matches != unchanged))
             {
                 return true;
             }
@@ -206,38 +251,10 @@ internal sealed class IndexRead(Scan scan, LookupRange lookup, int bytesMax, par
         return false;
     }
 
-    private bool BelongsIn(Scanned page, ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
-    {
-        if (StoredValue.WithLocalEntries(key, value) is not { } stored
-            || !CollectionKeys.IsValue(key, out _, out var id))
-        {
-            return false;
-        }
-
-        foreach (var entry in IndexRows.EntriesOf(key, value))
-        {
-            var place = Key.Of((byte[])[.. lookup.Start.Span, .. IndexPlace.Of(entry.Span, id).Span]);
-            var isBeyond = scan.Descending ? place >= scan.After || place < page.Next
-                : place <= scan.After || place > page.Next;
-            if (scan.Range.Contains(place) && !isBeyond)
-            {
-                return true;
-            }
-        }
-
-        return lookup.Index != Coverage.Index && !stored.Covers(lookup.Index);
-    }
-
-    private (byte[] First, byte[] End) Bounds()
-    {
-        var (first, end) = (RowKeyOf(scan.Range.From!.Value), RowKeyOf(scan.Range.To!.Value));
-        return scan.After is not { } after ? (first, end)
-            : scan.Descending ? (first, after < scan.Range.To ? RowKeyOf(after) : end)
-            : (after >= scan.Range.From ? [.. RowKeyOf(after), 0xFF] : first, end);
-    }
-
-    private byte[] RowKeyOf(Key key) => [.. _start, .. key.Span[lookup.Start.Span.Length..]];
-
-    private Key LookupKeyOf(ReadOnlySpan<byte> key) =>
-        Key.Of((byte[])[.. lookup.Start.Span, .. key[_start.Length..^IndexOwner.Bytes]]);
+    /// <returns>How often a value matches up to a place; null if it is uncovered.</returns>
+    private int? MatchesOf(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, Key? last) =>
+        StoredValue.WithLocalEntries(key, value) is not { } stored ? 0
+        : !Array.TrueForAll(_indexes, stored.Covers) ? null
+        : _lookup.Query.PlacesOf(IndexRows.EntriesOf(key, value), key[scope.Values.Span.Length..])
+            .Count(place => _lookup.Query.IsBetween(place, _lookup.After, last));
 }

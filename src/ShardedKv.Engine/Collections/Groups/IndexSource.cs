@@ -1,7 +1,9 @@
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Store;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Collections;
 
@@ -19,6 +21,14 @@ internal sealed class IndexSource(ListedShard[] shards, IStoreSnapshot snapshot,
 
     public KnownCoverages Coverages => coverages;
 
+    /// <summary>What the index rows of these shards end with.</summary>
+    public KeyEndings Owners => field ??= new(Array.ConvertAll(shards, static shard =>
+    {
+        Span<byte> ending = stackalloc byte[IndexOwner.Bytes];
+        shard.Owned.IndexOwner.WriteToRow(ending);
+        return KeyEndings.Of(ending);
+    }));
+
     public bool Has(ShardId shard) => _numbers.Contains(shard.Value);
 
     /// <returns>Null if none of these shards has the key.</returns>
@@ -33,49 +43,35 @@ internal sealed class IndexSource(ListedShard[] shards, IStoreSnapshot snapshot,
         return place >= 0 && shards[place].Owned.IndexOwner == owner ? shards[place].Owned : null;
     }
 
-    /// <summary>Returns the index rows of a range, including those for which <see cref="OwnerOf"/> is null.</summary>
-    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Rows(
-        byte[] first, byte[] end, int rowsExpected, bool descending = false) =>
-        first.AsSpan().SequenceCompareTo(end) >= 0
-            ? []
-            : IListsRows.List(snapshot, new(first, end), descending, int.MaxValue, rowsExpected);
-
-    /// <summary>Merges the keys of several groups' index rows in key order.</summary>
-    /// <param name="rowsExpected">How many rows the caller expects to read from all groups together.</param>
-    public static IEnumerable<(IndexSource Source, ReadOnlyMemory<byte> Key)> Merged(
-        IndexSource[] sources, byte[] first, byte[] end, int rowsExpected, bool descending)
+    /// <summary>Walks a condition's index rows in order, including those for which <see cref="OwnerOf"/> is null. Each
+    /// key is a place and an owner.</summary>
+    /// <param name="start">As <see cref="IndexRows.StartOf"/>.</param>
+    /// <param name="after">The rows begin after this place.</param>
+    public KeyCursor Rows(byte[] start, IndexCondition condition, bool descending, Key? after, int rowsExpected)
     {
-        var share = (double)rowsExpected / sources.Length;
-        var ofEach = Math.Min(rowsExpected, (int)Math.Ceiling(share + Math.Sqrt(share)) + 1);
-        var cursors = Array.ConvertAll(sources, source => source.Rows(first, end, ofEach, descending).GetEnumerator());
-        try
-        {
-            // An empty key stands for a source that has ended.
-            var heads = Array.ConvertAll(cursors, static cursor => cursor.MoveNext() ? cursor.Current.Key : default);
-            while (FirstOf(heads, descending) is >= 0 and var next)
-            {
-                yield return (sources[next], heads[next]);
-                heads[next] = cursors[next].MoveNext() ? cursors[next].Current.Key : default;
-            }
-        }
-        finally
-        {
-            Array.ForEach(cursors, static cursor => cursor.Dispose());
-        }
+        var rest = after is not { } place ? null
+            : descending ? FieldRanges.Of([], place.Span.ToArray())
+            : FieldRanges.Of([.. place.Span, 0xFF], null);
+        return condition.Parts is [var only]
+            ? RowsOf(only)
+            : new MergedKeys<KeyCursor>([.. condition.Parts.Select(RowsOf)], descending);
+
+        KeyCursor RowsOf(IndexPart part) => RangeKeys.Of(
+            snapshot, [.. start, .. IndexPlace.StartOfIndex(part.Index)],
+            rest is null ? part.Fields : part.Fields.Intersect(rest), descending, rowsExpected);
     }
 
-    /// <returns>-1 if all keys are empty.</returns>
-    private static int FirstOf(ReadOnlyMemory<byte>[] keys, bool descending)
+    /// <summary>Reads the row of a value that has an index row in a served shard.</summary>
+    /// <param name="values">What the keys of the collection's values begin with.</param>
+    /// <param name="id">As <see cref="IndexPlace.EncodedIdOf"/>.</param>
+    public ReadOnlyMemory<byte> ValueRowOf(OwnedShard shard, Key values, ReadOnlySpan<byte> id)
     {
-        var first = -1;
-        for (var i = 0; i < keys.Length; i++)
-        {
-            if (!keys[i].IsEmpty && (first < 0 || (keys[i].Span.SequenceCompareTo(keys[first].Span) > 0) == descending))
-            {
-                first = i;
-            }
-        }
-
-        return first;
+        Span<byte> stored = stackalloc byte[shard.ValuePrefix.Length + values.Span.Length + id.Length];
+        shard.ValuePrefix.CopyTo(stored);
+        values.Span.CopyTo(stored[shard.ValuePrefix.Length..]);
+        IndexPlace.DecodeId(id, stored[^id.Length..]);
+        Invariant.Holds(
+            IListsRows.TryGetPopular(snapshot, stored, out var row), "an index row of a served shard has its value");
+        return row;
     }
 }

@@ -58,11 +58,11 @@ internal sealed class KnownCoverages
         }
     }
 
-    /// <returns>True if every value is known to be covered by the index. False means that the caller has to search the
-    /// snapshot.</returns>
-    public bool AllHave(ReadOnlySpan<byte> name, int index, LogIndex snapshot) =>
-        _known.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var known) && known.Since <= snapshot
-        && known.Coverages.TrueForAll(coverage => Coverage.Has(coverage, index));
+    /// <returns>True if every value is known to be covered by the indexes. False means that the caller has to search
+    /// the snapshot.</returns>
+    public bool AllHave(ReadOnlySpan<byte> name, int[] indexes, LogIndex snapshot) => indexes is []
+        || (_known.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var known) && known.Since <= snapshot
+            && known.Coverages.TrueForAll(coverage => Coverage.HasAll(coverage, indexes)));
 
     private sealed record Listed(List<byte[]> Coverages, LogIndex Since);
 }

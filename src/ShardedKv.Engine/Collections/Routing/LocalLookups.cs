@@ -16,16 +16,16 @@ internal sealed class LocalLookups(IndexSource[] sources, Configuration configur
         sources.Sum(static source => source.Shards.Length) == configuration.Shards.Length
         && configuration.Shards.All(one => HasShard(sources, one.Shard));
 
+    /// <param name="workMax">As <see cref="LookupScope.WorkMax"/>.</param>
+    /// <param name="isCutShort">The page has ended at that limit.</param>
     /// <returns>Null if the lookup has to go to the groups' leaders.</returns>
-    public Scanned? Read(Scan scan)
+    public LookedUp? Read(Lookup lookup, int workMax, out bool isCutShort)
     {
-        if (!_hasEachShardOnce || LookupRange.Of(scan) is not { } lookup)
-        {
-            return null;
-        }
-
-        var read = new IndexRead(scan, lookup, LookupRange.BytesMaxOf(scan.Limit), SourcesOf(lookup.Keys));
-        return read.Read(hashing, isCurrent: true) as Scanned;
+        using var read =
+            new IndexRead(new(lookup, hashing) { WorkMax = workMax }, lookup.BytesMax, SourcesOf(lookup.Keys));
+        var page = _hasEachShardOnce ? read.Read(isCurrent: true) as LookedUp : null;
+        isCutShort = read.IsCutShort;
+        return page;
     }
 
     private static bool HasShard(IndexSource[] sources, ShardId shard)

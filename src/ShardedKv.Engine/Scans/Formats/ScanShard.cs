@@ -35,7 +35,7 @@ internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : 
 
     public override Func<Key, bool> KeysToReserve(KeyHashing hashing)
     {
-        var keys = LookupRange.Of(Scan)?.Keys.Values ?? Scan.Range;
+        var keys = LookupRange.LookupOf(Scan)?.Keys.Values ?? Scan.Range;
         return key => keys.Contains(key) && Shard.Contains(RoutingKey.Of(key.Span, hashing));
     }
 

@@ -32,7 +32,7 @@ internal static class ShardScan
         WithMarks(request, shards, Page(request, shards, snapshot));
 
     /// <summary>Adds the revisions at which the shards were read.</summary>
-    public static Scanned WithMarks(ScanShard request, ListedShard[] shards, Scanned page)
+    private static Scanned WithMarks(ScanShard request, ListedShard[] shards, Scanned page)
     {
         var seen = SessionToken.FromMarks(
             shards.Select(shard => new ShardMark(

@@ -35,12 +35,6 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
     private readonly List<ShardAssignment[]> shardsOfParts = [];
     private readonly List<Scanned?> parts = [];
     private readonly List<ShardMark> marks = [];
-    private readonly Dictionary<int, Key> countedUpTo = [];
-    private readonly LookupRange? lookup = LookupRange.Of(scan);
-
-    /// <summary>The values that a lookup's index does not cover. They come before the other rows of the
-    /// reply.</summary>
-    private readonly List<ScannedRow> uncovered = [];
     private int shardCount;
     private long count;
     private long heldBytes;
@@ -48,18 +42,21 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
     private KvReply? failed;
     private ClusterId? cluster;
 
-    public override bool IsScan { get; } = !scan.IsShortLookup;
-
     public override KvReply? Answer => failed ?? (missing > 0 ? null : Merged());
 
-    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
-    {
-        var shards = RangeShards.Of(lookup?.Keys.Values ?? scan.Range, configuration, hashing);
-        shardCount = shards.Length;
-        var together = scan.View == ScanView.Keys && shards.Length > 1
+    /// <summary>Divides one shard, or all shards, into the parts that one request can read.</summary>
+    public static IEnumerable<ShardAssignment[]> ByGroups(
+        ImmutableArray<ShardAssignment> shards, Configuration configuration) =>
+        shards.Length > 1
             ? ShardsOfGroups.GetValue(configuration, static all =>
                 [.. all.Shards.GroupBy(shard => shard.Group).SelectMany(group => group.Chunk(ScanShard.ShardsMax))])
             : shards.Chunk(1);
+
+    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
+    {
+        var shards = RangeShards.Of(scan.Range, configuration, hashing);
+        shardCount = shards.Length;
+        var together = scan.View == ScanView.Keys ? ByGroups(shards, configuration) : shards.Chunk(1);
         return [.. together.Select(some => AddPart(some, scan.After))];
     }
 
@@ -68,7 +65,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
         if (reply is WrongShard && shardsOfParts[part].Length > 1)
         {
             parts[part] = new Scanned([], 0, null);
-            AskEachShard(part, countedUpTo.TryGetValue(part, out var counted) ? counted : scan.After);
+            AskEachShard(part, scan.After);
             return null;
         }
 
@@ -79,7 +76,7 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
             return null;
         }
 
-        parts[part] = shown = WithoutUncovered(shown);
+        parts[part] = shown;
         marks.AddRange(shown.Seen.Marks);
         if (reply.Mark is { } mark)
         {
@@ -100,27 +97,14 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
             return null;
         }
 
-        // The entries of an index are in one order for all shards of a group, so each shard would pass them all.
-        if (shardsOfParts[part].Length == 1 || lookup is not null)
+        if (shardsOfParts[part].Length == 1)
         {
-            countedUpTo[part] = next;
             return RequestFor(shardsOfParts[part], next);
         }
 
         // A large count continues with one request for each shard, so that the shards count in parallel.
         AskEachShard(part, next);
         return null;
-    }
-
-    private Scanned WithoutUncovered(Scanned shown)
-    {
-        if (lookup is null || shown.Rows is not [var first, ..] || lookup.IsEntry(first.Key))
-        {
-            return shown;
-        }
-
-        uncovered.AddRange(shown.Rows.Where(row => !lookup.IsEntry(row.Key)));
-        return shown with { Rows = shown.Rows.RemoveAll(row => !lookup.IsEntry(row.Key)) };
     }
 
     private void AskEachShard(int part, Key? after)
@@ -145,13 +129,9 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
     {
         var share = (double)scan.Limit * shards.Length / shardCount;
 
-        // The margin is four standard deviations of a share, which only one part in some thousands exceeds. A lookup
-        // has a smaller margin, because each of its rows costs a read of the value.
-        var margin = (lookup is null ? 4 : 1) * (Math.Sqrt(share) + 1);
-        var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + margin));
-        var bytesMax = lookup is null
-            ? Math.Max(ShardBytesMin, Scan.BytesMax / shardCount * shards.Length)
-            : LookupRange.BytesMaxOf(scan.Limit) / shardCount * shards.Length;
+        // The margin is four standard deviations of a share, which only one part in some thousands exceeds.
+        var limit = Math.Min(scan.Limit, (int)Math.Ceiling(share + (4 * (Math.Sqrt(share) + 1))));
+        var bytesMax = Math.Max(ShardBytesMin, Scan.BytesMax / shardCount * shards.Length);
         var tier = scan.Tier.ForShards(shards.Select(shard => shard.Shard));
         return new ScanShard(scan with { Limit = limit, Tier = tier, After = after }, shards[0].Range, bytesMax)
         {
@@ -229,7 +209,6 @@ internal sealed class ScanCoordinator(Scan scan) : Coordinator
         // If the page is not full, it has all rows that are known to be complete. There may be none, if a shard only
         // skipped expired keys. The next page then continues after those keys.
         var next = HasSpace() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
-        rows.InsertRange(0, [.. uncovered]);
         var taken = rows.Count;
         return new Scanned(rows.DrainToImmutable(), taken, next) { Seen = seen };
 

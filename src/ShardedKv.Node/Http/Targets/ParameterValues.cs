@@ -32,7 +32,7 @@ internal static class ParameterValues
                 query = query with { ExpiresAfter = new ExpiryChoice(after) };
                 var isExpiry = after is { } time ? ExpiryBounds.Hold(time) : value.AsSpan().SequenceEqual("never"u8);
                 return isExpiry ? null : ReplyProblems.MalformedExpiry;
-            case QueryNames.Offset:
+            case QueryNames.Offset when route.Resource == Resource.Kv:
                 query = query with { Offset = IntegerOf(parameter.Form, value) };
                 return query.Offset is null ? RequestProblems.MalformedOffset : null;
             case QueryNames.IfValue:
