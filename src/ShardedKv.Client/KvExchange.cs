@@ -30,8 +30,10 @@ internal static class KvExchange
                 NodeRequest.To(JsonRoutes.Entities, EntityJson.Write(request)) with { IsRead = !request.IsWrite },
             Scan scan => KeyRequests.Of(scan),
             Lookup lookup =>
-                NodeRequest.To(JsonRoutes.Lookup, LookupJson.Write(lookup), KeyRequests.QueryOf(lookup.Tier))
-                    with { IsRead = true },
+                NodeRequest.To(JsonRoutes.Lookup, LookupJson.Write(lookup), KeyRequests.QueryOf(lookup.Tier)) with
+                {
+                    IsRead = true,
+                },
             Watch watch => KeyRequests.Of(watch),
             Batch batch => NodeRequest.To(JsonRoutes.Batch, ContractJson.Write(
                 KeyOperationJson.DocumentsOf(batch.Operations), ContractJson.Types.KeyOperationDocumentArray)),

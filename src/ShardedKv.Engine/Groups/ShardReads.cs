@@ -187,8 +187,11 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
         var seen = SessionToken.FromMarks(
             shards.Select(shard => new ShardMark(shard.Owned.Shard, shard.Revision)), cluster: null);
-        return page
-            with { Mark = seen.IsEmpty ? null : seen.Marks[0], Seen = request.SpansShards ? seen : SessionToken.Empty };
+        return page with
+        {
+            Mark = seen.IsEmpty ? null : seen.Marks[0],
+            Seen = request.SpansShards ? seen : SessionToken.Empty,
+        };
     }
 
     /// <summary>Returns all served shards with their revisions, for index lookups.</summary>

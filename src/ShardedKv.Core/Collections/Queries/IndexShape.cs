@@ -27,9 +27,9 @@ internal sealed record IndexShape(string Name, string Kind, bool HasSeveral, boo
 
     public FieldCondition Is(EncodedField field) =>
         Named(FieldRanges.Of(field.Bytes, FieldEncoding.Behind(field.Bytes)), field.HasNull) with
-    {
-        HasOneField = true,
-    };
+        {
+            HasOneField = true,
+        };
 
     /// <exception cref="ArgumentException">They are too many.</exception>
     public FieldCondition IsAnyOf(IEnumerable<EncodedField> fields) =>
