@@ -129,7 +129,7 @@ public sealed class CollectionClusterTests
     }
 
     /// <remarks>It writes such a file instead if SKV_NULLS_FIXTURE has its path.</remarks>
-    [Theory, InlineData("COMMIT")]
+    [Theory, InlineData("74aed2f3")]
     public async Task A_stored_backup_is_restored_with_the_nulls_of_its_indexes(string commit)
     {
         using var folder = new TestFolder();

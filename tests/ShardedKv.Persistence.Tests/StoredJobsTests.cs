@@ -48,6 +48,7 @@ public sealed class StoredJobsTests : NodeSpec
         }
     }
 
+    [Trait("Category", "Long")]
     [Theory, MemberData(nameof(WithGlobalIndexes))]
     public async Task Collections_with_global_indexes_are_migrated_without_a_call_once_the_upgrade_is_final(string file)
     {
