@@ -15,24 +15,31 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
         options.Connection(server);
         options.DatabaseSchemaName = $"size_{values}";
         options.Schema.For<Invoice>().Index(invoice => invoice.Customer).Index(invoice => invoice.Number);
+        options.Schema.For<Post>().Index(post => post.Author).Index(post => post.Created).GinIndexJsonData();
         options.Schema.For<Account>().UseOptimisticConcurrency(true);
     });
 
     protected override Task CreateAsync() => _store.Storage.ApplyAllConfiguredChangesToDatabaseAsync();
 
-    protected override async Task AddAsync(Invoice[] invoices, Account[] accounts)
+    protected override Task AddAsync(Invoice[] invoices) =>
+        _store.BulkInsertAsync(
+            [.. invoices.Select(invoice => invoice with { Id = invoice.Id + 1 })], batchSize: FilledAtOnce);
+
+    protected override Task AddAsync(Post[] posts) =>
+        _store.BulkInsertAsync([.. posts.Select(post => post with { Id = post.Id + 1 })], batchSize: FilledAtOnce);
+
+    protected override async Task AddAsync(Account[] accounts)
     {
         await using var session = _store.LightweightSession();
-        session.StoreObjects(invoices.Select(invoice => invoice with { Id = invoice.Id + 1 }));
         session.StoreObjects(accounts.Select(account => account with { Id = account.Id + 1 }));
         await session.SaveChangesAsync();
     }
 
-    protected override async Task AnalyzeAsync()
-    {
-        await using var command = server.CreateCommand("vacuum analyze");
-        await command.ExecuteNonQueryAsync();
-    }
+    /// <summary>Marten adds an index by such a statement.</summary>
+    protected override Task BuildIndexAsync() =>
+        ExecuteAsync($"create index concurrently on size_{Values}.mt_doc_invoice (((data ->> 'Id')::integer))");
+
+    protected override Task AnalyzeAsync() => ExecuteAsync("vacuum analyze");
 
     protected override async Task PutAsync(Invoice invoice)
     {
@@ -53,11 +60,28 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
         return await session.Query<Invoice>().Where(invoice => invoice.Customer == customer).ToListAsync();
     }
 
-    protected override async Task<IReadOnlyList<Invoice>> RangeAsync(int numberMax)
+    protected override async Task<IReadOnlyList<Invoice>> RangeAsync(int numberMax, int offset)
     {
         await using var session = _store.QuerySession();
         return await session.Query<Invoice>().Where(invoice => invoice.Number <= numberMax)
-            .OrderByDescending(invoice => invoice.Number).Take(RangeLength).ToListAsync();
+            .OrderByDescending(invoice => invoice.Number).Skip(offset).Take(RangeLength).ToListAsync();
+    }
+
+    protected override async Task<long> CountAsync(int from, int to)
+    {
+        await using var session = _store.QuerySession();
+        return await session.Query<Invoice>().CountAsync(invoice => invoice.Number >= from && invoice.Number < to);
+    }
+
+    protected override async Task<(IReadOnlyList<Post> Page, long Total)> ListAsync(
+        string? tag, string[] authors, int offset)
+    {
+        await using var session = _store.QuerySession();
+        IQueryable<Post> query = session.Query<Post>();
+        query = tag is null ? query : query.Where(post => post.Tags.Contains(tag));
+        query = authors is [] ? query : query.Where(post => post.Author.IsOneOf(authors));
+        return (await query.OrderByDescending(post => post.Created).Skip(offset).Take(RangeLength).ToListAsync(),
+            await query.CountAsync());
     }
 
     /// <summary>The accounts are written in the order of their IDs, so that transfers do not deadlock.</summary>
@@ -87,6 +111,12 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
     {
         await using var session = _store.QuerySession();
         return await session.Query<Account>().SumAsync(account => account.Balance);
+    }
+
+    private async Task ExecuteAsync(string text)
+    {
+        await using var command = server.CreateCommand(text);
+        await command.ExecuteNonQueryAsync();
     }
 
     private static bool IsConflict(Exception failure) =>

@@ -13,6 +13,9 @@ internal static class JournalNode
     public const string SystemName = "journals";
     public const int Nodes = 3;
 
+    /// <summary>The environment variable that sets the size of the stores' cache.</summary>
+    public const string CacheVariable = "PEERS_CACHE";
+
     /// <param name="node">From 1.</param>
     public static async Task<IHost> StartAsync(int node, string folder, int firstPort, string hocon)
     {
@@ -24,6 +27,7 @@ internal static class JournalNode
                   actor.provider = remote
                   remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{firstPort + node - 1}} }
                 }
+                sharded-kv.store.node-cache-bytes-max = {{Environment.GetEnvironmentVariable(CacheVariable) ?? "auto"}}
                 {{hocon}}
                 """,
                 HoconAddMode.Prepend)

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>Collections at three embedded nodes beside PostgreSQL and Marten, each with two standbys.</summary>
@@ -6,10 +8,17 @@ internal static class CollectionsPart
     /// <summary>Their goals are ratios to PostgreSQL with 1, 32 and 256 callers.</summary>
     public static readonly (string Step, string Name, double[] Goals)[] Workloads =
     [
-        ("put", "Put a value and change an indexed field", [0.7, 1, 1.5]),
-        ("find", "Find the ten values of one customer", [0.5, 1, 1.5]),
-        ("range", "The first twenty of a range, descending", [0.5, 1, 1.5]),
-        ("get", "Get by ID", [0.55, 2, 5.4]),
+        ("put", "Put a value and change an indexed field", [1.5, 2, 4]),
+        ("find", "Find the ten values of one customer", [0.7, 1.5, 2]),
+        ("busy", "Find those ten while values are put", [0.7, 1.5, 2]),
+        ("range", "The first twenty of a range, descending", [0.7, 1.2, 1.5]),
+        ("count", "Count a tenth of the values", [1, 1, 1]),
+        ("offset", "A page after a hundredth of the values", [1, 1, 1]),
+        ("tag", "A page of a large tag's posts, with the total", [1, 1, 1]),
+        ("author", "A page of an author's posts, with the total", [1, 1, 1]),
+        ("both", "A page of an author's posts with a tag, with the total", [1, 1, 1]),
+        ("feed", "A page of 100 authors' posts, with the total", [1, 1, 1]),
+        ("get", "Get by ID", [1, 2, 4]),
         ("transfer", "TransactAsync on two of 10,000 accounts", [0.5, 1, 1.5]),
     ];
 
@@ -17,39 +26,75 @@ internal static class CollectionsPart
 
     private const double GrowthOfCostMax = 1.5;
 
+    // The goals for a million values, in seconds.
+    private const double LoadMax = 20;
+    private const double BuildMax = 30;
+
+    /// <summary>The matches of these grow with the collection, and so does their cost.</summary>
+    private static readonly string[] Growing = ["count", "offset", "tag"];
+
     public static async Task RunAsync(PeersOptions options, TestFolder folder, Rounds rounds)
     {
         using Started<EmbeddedNodes> ours = [];
         using Started<LoadProcess> peers = [];
         await ours.AddEachAsync(
-            options.Builds, build => EmbeddedNodes.StartAsync(build, folder.Sub($"collections-{build.Name}")));
+            options.Builds, build =>
+                EmbeddedNodes.StartAsync(build, folder.Sub($"collections-{build.Name}"), options.OfCollections));
         if (options.HasPeers)
         {
-            await peers.AddAsync(Goal.PostgresWithStandbys, () => Build.Current.StartAsync(["documents"]));
-            await peers.AddAsync("Marten", () => Build.Current.StartAsync(["marten", options.Marten!]));
+            await peers.AddAsync(
+                Goal.PostgresWithStandbys, () => Build.Current.StartAsync(["documents"], options.OfCollections));
+            await peers.AddAsync(
+                "Marten", () => Build.Current.StartAsync(["marten", options.Marten!], options.OfCollections));
         }
 
-        LoadProcess[] all = [.. ours.Select(one => one.Store.First), .. peers.Select(one => one.Store)];
+        (string Name, LoadProcess Store)[] all =
+            [.. ours.Select(one => (one.Name, one.Store.First)), .. peers.Select(one => (one.Name, one.Store))];
         foreach (var values in options.Values)
         {
-            foreach (var store in all)
-            {
-                for (var filled = 0; filled < values; filled += DocumentLoad.FilledAtOnce)
-                {
-                    await store.DoAsync(DocumentLoad.OperationOf("fill", values));
-                }
-            }
-
+            var posts = options.HasAny("collections-tag", "collections-author", "collections-both", "collections-feed")
+                ? values / DocumentLoad.InvoicesPerPost
+                : 0;
+            await DoAsync("create", values, 1);
+            await DoAsync("fill", values, values, ("Load", LoadMax));
+            await DoAsync("post", values, posts);
+            await DoAsync("analyze", values, 1);
             foreach (var (step, name, _) in Workloads.Where(one => options.HasAny($"collections-{one.Step}")))
             {
                 var (operation, title) = (DocumentLoad.OperationOf(step, values), TitleOf(name, values));
                 var builds = ours.As((build, nodes) => nodes.As(build, operation));
                 await rounds.MeasureAsync(
                     options.Clients ?? Callers, [new(title, builds)], peers.As((peer, one) => one.As(peer, operation)));
-                rounds.Findings.AddRange(GrowthOfCosts(rounds.Rows, name, options.Values[0], values));
+                rounds.Findings.AddRange(
+                    Growing.Contains(step) ? [] : GrowthOfCosts(rounds.Rows, name, options.Values[0], values));
             }
 
-            await Task.WhenAll(all.Select(store => store.DoAsync(DocumentLoad.OperationOf("check", values))));
+            await DoAsync("check", values, 1);
+            await DoAsync("build", values, options.HasAny("collections-build") ? 1 : 0, ("Build an index", BuildMax));
+        }
+
+        async Task DoAsync(string step, int values, int count, (string Name, double Goal)? timed = null)
+        {
+            foreach (var (name, store) in count > 0 ? all : [])
+            {
+                var (began, slowest) = (Stopwatch.GetTimestamp(), default(LoadResult));
+                for (var done = 0; done < count; done += DocumentLoad.FilledAtOnce)
+                {
+                    slowest = await store.DoAsync(DocumentLoad.OperationOf(step, values));
+                }
+
+                if (timed is var (title, goal))
+                {
+                    var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+                    var waits = slowest is { SlowestMilliseconds: > 0 }
+                        ? $"; a put meanwhile has a p99 of {slowest.P99Milliseconds:0} ms, and takes "
+                            + $"{slowest.SlowestMilliseconds:0} at most"
+                        : "";
+                    await rounds.Progress.WriteLineAsync($"{TitleOf(title, values)}, {name}: {seconds:0.0} s{waits}");
+                    rounds.Findings.Add(
+                        new($"{TitleOf(title, values)}, {name}: seconds", [seconds], goal * Math.Max(1, values / 1e6)));
+                }
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
@@ -5,25 +6,40 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <summary>About 250 bytes as JSON. Its customer and its number are indexed.</summary>
 public sealed record Invoice(int Id, string Customer, int Number, string Text);
 
+/// <summary>Its author, its tags and the time at which it was created are indexed.</summary>
+public sealed record Post(int Id, string Author, string[] Tags, long Created, string Text);
+
 public sealed record Account(int Id, int Balance);
 
 /// <summary>The calls of an application that stores documents. Marten's program shares this file, so that all stores
 /// get the same calls. Each of them deserializes what it reads.</summary>
-/// <param name="values">The number of invoices. There are ten for each customer, and always 10,000 accounts.</param>
+/// <param name="values">The number of invoices. There are ten for each customer, and always 10,000 accounts. There is
+/// a post for every five invoices. Each author has twenty, and each large tag a quarter of them.</param>
 internal abstract class DocumentLoad(int values)
 {
     /// <summary>One order adds so many, because it must end within minutes.</summary>
     public const int FilledAtOnce = 10_000;
 
+    /// <summary>The variable that replaces the 140 random bytes in each value's text.</summary>
+    public const string TextBytesVariable = "PEERS_TEXT_BYTES";
+
+    public const int InvoicesPerPost = 5;
+
     protected const int RangeLength = 20;
 
     private const int Accounts = 10_000;
     private const int ValuesInBatch = 100;
-    private const int TextBytes = 140;
+    private const int LargeTags = 4;
+    private const int SmallTags = 1_000;
+    private const int Followed = 100;
+
+    private static readonly int TextBytes =
+        int.Parse(Environment.GetEnvironmentVariable(TextBytesVariable) ?? "140", CultureInfo.InvariantCulture);
 
     private static readonly Dictionary<int, DocumentLoad> BySize = [];
 
     private int _filled;
+    private int _posted;
 
     protected int Values => values;
 
@@ -39,8 +55,16 @@ internal abstract class DocumentLoad(int values)
 
     protected virtual Task CreateAsync() => Task.CompletedTask;
 
-    /// <summary>Adds them in the way that suits the store. This is not measured.</summary>
-    protected abstract Task AddAsync(Invoice[] invoices, Account[] accounts);
+    /// <summary>Adds them in the fastest way that the store offers.</summary>
+    protected abstract Task AddAsync(Invoice[] invoices);
+
+    /// <inheritdoc cref="AddAsync(Invoice[])"/>
+    protected abstract Task AddAsync(Post[] posts);
+
+    protected abstract Task AddAsync(Account[] accounts);
+
+    /// <summary>Adds an index on the invoices' IDs as numbers, while the store takes writes.</summary>
+    protected abstract Task BuildIndexAsync();
 
     /// <summary>Lets the store prepare for queries.</summary>
     protected virtual Task AnalyzeAsync() => Task.CompletedTask;
@@ -52,7 +76,16 @@ internal abstract class DocumentLoad(int values)
     protected abstract Task<IReadOnlyList<Invoice>> FindAsync(string customer);
 
     /// <summary>The first <see cref="RangeLength"/> invoices up to a number, descending.</summary>
-    protected abstract Task<IReadOnlyList<Invoice>> RangeAsync(int numberMax);
+    protected abstract Task<IReadOnlyList<Invoice>> RangeAsync(int numberMax, int offset);
+
+    /// <summary>Counts the invoices from one number up to another, which is not included.</summary>
+    protected abstract Task<long> CountAsync(int from, int to);
+
+    /// <summary>A page of the newest posts, and the number of all that match.</summary>
+    /// <param name="tag">Null allows any.</param>
+    /// <param name="authors">None allows any.</param>
+    protected abstract Task<(IReadOnlyList<Post> Page, long Total)> ListAsync(
+        string? tag, string[] authors, int offset);
 
     /// <summary>Reads both accounts, and moves one unit from the first to the second.</summary>
     protected abstract Task TransferAsync(int payer, int payee);
@@ -65,11 +98,23 @@ internal abstract class DocumentLoad(int values)
     {
         return step switch
         {
+            "create" => await CreateOnceAsync(),
             "fill" => await FillAsync(),
             "put" => await MeasureAsync(() => DoneAsync(PutAsync(NewInvoice(Random.Shared.Next(values))))),
             "get" => await MeasureAsync(async () => await GetAsync(Random.Shared.Next(values)) is not null),
             "find" => await MeasureAsync(FindOneCustomerAsync),
-            "range" => await MeasureAsync(FindOneRangeAsync),
+            "busy" => await WhileWritingAsync(() => MeasureAsync(FindOneCustomerAsync)),
+            "range" => await MeasureAsync(() => FindOneRangeAsync(offset: 0)),
+            "offset" => await MeasureAsync(() => FindOneRangeAsync(values / 100)),
+            "count" => await MeasureAsync(CountOneRangeAsync),
+            "tag" => await MeasureAsync(() => ListOnceAsync(AnyLargeTag(), [], pages: 10)),
+            "author" => await MeasureAsync(() => ListOnceAsync(null, [AnyAuthor()], pages: 1)),
+            "both" => await MeasureAsync(() => ListOnceAsync(AnyLargeTag(), [AnyAuthor()], pages: 1)),
+            "feed" => await MeasureAsync(
+                () => ListOnceAsync(null, [.. Enumerable.Range(0, Followed).Select(_ => AnyAuthor())], pages: 5)),
+            "post" => await PostAsync(),
+            "analyze" => await OnceAsync(AnalyzeAsync()),
+            "build" => await BuildBesidePutsAsync(),
             "transfer" => await MeasureAsync(TransferOnceAsync),
             "check" => new LoadResult(Accounts, 0, 0, Errors: Math.Abs(await SumOfBalancesAsync())),
             _ => throw new ArgumentException($"There is no operation '{order.Operation}'.", nameof(order)),
@@ -85,17 +130,94 @@ internal abstract class DocumentLoad(int values)
         return true;
     }
 
-    private async Task<LoadResult> FillAsync()
+    private static async Task<LoadResult> OnceAsync(Task work)
     {
-        await (_filled == 0 ? CreateAsync() : Task.CompletedTask);
-        var invoices = Enumerable.Range(_filled, Math.Min(FilledAtOnce, values - _filled)).Select(NewInvoice);
-        var accounts = Enumerable.Range(0, _filled == 0 ? Accounts : 0).Select(id => new Account(id, 0));
-        var options = new ParallelOptions { MaxDegreeOfParallelism = 4 };
-        await Parallel.ForEachAsync(invoices.Chunk(ValuesInBatch), options, (some, _) => new(AddAsync(some, [])));
-        await Parallel.ForEachAsync(accounts.Chunk(ValuesInBatch), options, (some, _) => new(AddAsync([], some)));
+        await work;
+        return new LoadResult(1, 0, 0, 0);
+    }
+
+    private static string AnyLargeTag() => $"large-{Random.Shared.Next(LargeTags)}";
+
+    private static string AnyText() => Convert.ToBase64String(RandomBytes()).Replace('+', '-');
+
+    private static byte[] RandomBytes()
+    {
+        var bytes = new byte[TextBytes];
+        Random.Shared.NextBytes(bytes);
+        return bytes;
+    }
+
+    private async Task<LoadResult> CreateOnceAsync()
+    {
+        await CreateAsync();
+        foreach (var some in Enumerable.Range(0, Accounts).Select(id => new Account(id, 0)).Chunk(ValuesInBatch))
+        {
+            await AddAsync(some);
+        }
+
+        return new LoadResult(1, 0, 0, 0);
+    }
+
+    private Task<LoadResult> FillAsync()
+    {
+        var ids = Enumerable.Range(_filled, Math.Min(FilledAtOnce, values - _filled));
         _filled += FilledAtOnce;
-        await (_filled >= values ? AnalyzeAsync() : Task.CompletedTask);
-        return new LoadResult(FilledAtOnce, 0, 0, 0);
+        return OnceAsync(AddAsync([.. ids.Select(NewInvoice)]));
+    }
+
+    private Task<LoadResult> PostAsync()
+    {
+        var ids = Enumerable.Range(_posted, Math.Min(FilledAtOnce, (values / InvoicesPerPost) - _posted));
+        _posted += FilledAtOnce;
+        return OnceAsync(AddAsync([.. ids.Select(NewPost)]));
+    }
+
+    /// <summary>Two more callers put values, each with a pause of a millisecond.</summary>
+    private async Task<LoadResult> WhileWritingAsync(Func<Task<LoadResult>> measure)
+    {
+        var measuring = measure();
+        await Task.WhenAll(WriteAsync(), WriteAsync());
+        return await measuring;
+
+        async Task WriteAsync()
+        {
+            while (!measuring.IsCompleted)
+            {
+                await PutAsync(NewInvoice(Random.Shared.Next(values)));
+                await Task.Delay(1);
+            }
+        }
+    }
+
+    /// <summary>The result has the waits of a caller who puts ten values a second meanwhile.</summary>
+    private async Task<LoadResult> BuildBesidePutsAsync()
+    {
+        var (building, waits) = (BuildIndexAsync(), new List<double>());
+        do
+        {
+            var began = Stopwatch.GetTimestamp();
+            await PutAsync(NewInvoice(Random.Shared.Next(values)));
+            waits.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+        while (await Task.WhenAny(building, Task.Delay(100)) != building);
+        await building;
+        waits.Sort();
+        return new LoadResult(waits.Count, 0, waits[waits.Count * 99 / 100], 0, waits[^1]);
+    }
+
+    private async Task<bool> CountOneRangeAsync()
+    {
+        var first = Random.Shared.Next(values - (values / 10));
+        return await CountAsync(first, first + (values / 10)) == values / 10;
+    }
+
+    private async Task<bool> ListOnceAsync(string? tag, string[] authors, int pages)
+    {
+        var offset = RangeLength * Random.Shared.Next(pages);
+        var (page, total) = await ListAsync(tag, authors, offset);
+        return page.Count == Math.Clamp(total - offset, 0, RangeLength)
+            && page.All(
+                post => (tag is null || post.Tags.Contains(tag)) && (authors is [] || authors.Contains(post.Author)));
     }
 
     private async Task<bool> FindOneCustomerAsync()
@@ -104,10 +226,10 @@ internal abstract class DocumentLoad(int values)
         return (await FindAsync(customer)).All(invoice => invoice.Customer == customer);
     }
 
-    private async Task<bool> FindOneRangeAsync()
+    private async Task<bool> FindOneRangeAsync(int offset)
     {
-        var last = Random.Shared.Next(RangeLength, values);
-        return await RangeAsync(last) is { Count: RangeLength } found && found[0].Number == last;
+        var last = Random.Shared.Next(offset + RangeLength, values);
+        return await RangeAsync(last, offset) is { Count: RangeLength } found && found[0].Number == last - offset;
     }
 
     private Task<bool> TransferOnceAsync()
@@ -118,10 +240,11 @@ internal abstract class DocumentLoad(int values)
 
     private string AnyCustomer() => $"customer-{Random.Shared.Next(values / 10)}";
 
-    private Invoice NewInvoice(int id)
-    {
-        Span<byte> text = stackalloc byte[TextBytes];
-        Random.Shared.NextBytes(text);
-        return new(id, AnyCustomer(), id, Convert.ToBase64String(text).Replace('+', '-'));
-    }
+    private string AnyAuthor() => $"author-{Random.Shared.Next(values / InvoicesPerPost / 20)}";
+
+    private Invoice NewInvoice(int id) => new(id, AnyCustomer(), id, AnyText());
+
+    private Post NewPost(int id) => new(
+        id, AnyAuthor(), [AnyLargeTag(), $"a-{Random.Shared.Next(SmallTags)}", $"b-{Random.Shared.Next(SmallTags)}"],
+            id, AnyText());
 }

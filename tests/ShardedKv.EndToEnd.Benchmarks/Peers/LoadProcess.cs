@@ -6,7 +6,7 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 /// <summary>A child process that carries out <see cref="LoadOrders"/>.</summary>
 internal sealed class LoadProcess : IDisposable
 {
-    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan EndTimeMax = TimeSpan.FromSeconds(15);
 
     private readonly Process _process;
@@ -45,13 +45,10 @@ internal sealed class LoadProcess : IDisposable
     }
 
     /// <summary>Carries out an operation that is not measured, and must not fail.</summary>
-    public async Task DoAsync(string operation)
-    {
-        if (await RunAsync(new LoadOrder(operation, 0, default)) is { Errors: > 0 and var errors })
-        {
-            throw new InvalidOperationException($"The operation '{operation}' had {errors} errors.");
-        }
-    }
+    public async Task<LoadResult> DoAsync(string operation) =>
+        await RunAsync(new LoadOrder(operation, 0, default)) is var result && result.Errors > 0
+            ? throw new InvalidOperationException($"The operation '{operation}' had {result.Errors} errors.")
+            : result;
 
     public Contender As(string name, string operation) => new(
         name,

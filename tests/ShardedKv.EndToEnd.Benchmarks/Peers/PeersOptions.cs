@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardedKv.EndToEnd.Benchmarks.Journals;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
@@ -6,13 +7,16 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 {
     public const string Usage = """
         peers [PART ...] [--clients 1,64] [--rounds 3] [--seconds 3] [--warm-up 18] [--before FOLDER] [--peers no]
-              [--values 10000,1000000] [--kahuna PROGRAM] [--marten PROGRAM] [--chart FILE.svg]
+              [--values 10000,1000000] [--text 140] [--cache 64MiB] [--kahuna PROGRAM] [--marten PROGRAM]
+              [--chart FILE.svg]
         Runs the store beside etcd, Kahuna, PostgreSQL and Marten, warm and in turn, and prints results and goals.
           Parts:  http-put http-get listing transactions client-put client-get slow-sync typed-put typed-get ask-put
                   ask-get cluster persist-single persist-standbys persist-bare entities-new entities-wake
                   entities-snapshot entities-followed sharded transfers queue-one-shard queue-spread round-trips
                   Without a name it runs all of those. These run only if named: request-put request-get start idle
-                  collections-put collections-find collections-range collections-get collections-transfer
+                  collections-put collections-find collections-busy collections-range collections-count
+                  collections-offset collections-tag collections-author collections-both collections-feed
+                  collections-get collections-transfer collections-build
                   sizes-events sizes-snapshots sizes-wake sizes-many
                   A first word such as http chooses all parts that begin with it. embedded chooses typed and ask, and
                   goals chooses the parts that have a goal.
@@ -20,6 +24,8 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
           --before   Also runs an earlier build: a copy of this program's folder with that build's libraries and skv.
           --peers    With no, it leaves the other stores out.
           --values   The sizes of the collections, from 1000. The largest is also the number of entities in sizes-many.
+          --text     The number of random bytes in the text of a collection's value. The default is 140.
+          --cache    The cache of each node with collections, such as 64MiB.
           --marten   The program of ShardedKv.Marten.Benchmarks, which the peer of collections needs.
           --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
@@ -36,7 +42,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
     private static readonly string[] AllParts =
     [
         .. DefaultParts, "request-put", "request-get", "start", "idle", "sizes-events", "sizes-snapshots",
-        "sizes-wake", "sizes-many",
+        "sizes-wake", "sizes-many", "collections-build",
         .. CollectionsPart.Workloads.Select(workload => $"collections-{workload.Step}"),
     ];
 
@@ -60,6 +66,9 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 
     /// <summary>The numbers of values in the collections.</summary>
     public int[] Values { get; private init; } = [10_000, 1_000_000];
+
+    /// <summary>The environment variables for the programs that store collections.</summary>
+    public (string Name, string Value)[] OfCollections { get; private init; } = [];
 
     /// <summary>The SVG file to write, or null for none.</summary>
     public string? Chart { get; private init; }
@@ -115,6 +124,10 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
         "--marten" when value.Length > 0 => this with { Marten = value },
         "--values" when value.Split(',').All(count => Number(count) >= 1_000) =>
             this with { Values = [.. value.Split(',').Select(Number).Distinct().Order()] },
+        "--text" when Number(value) > 0 =>
+            this with { OfCollections = [.. OfCollections, (DocumentLoad.TextBytesVariable, value)] },
+        "--cache" when value.Length > 0 =>
+            this with { OfCollections = [.. OfCollections, (JournalNode.CacheVariable, value)] },
         "--chart" when value.Length > 0 => this with { Chart = value },
         _ => null,
     };
