@@ -198,8 +198,9 @@ internal abstract class DocumentLoad(int values)
             var began = Stopwatch.GetTimestamp();
             await PutAsync(NewInvoice(Random.Shared.Next(values)));
             waits.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+            await building.WaitAsync(TimeSpan.FromSeconds(0.1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while (await Task.WhenAny(building, Task.Delay(100)) != building);
+        while (!building.IsCompleted);
         await building;
         waits.Sort();
         return new LoadResult(waits.Count, 0, waits[waits.Count * 99 / 100], 0, waits[^1]);
