@@ -39,6 +39,8 @@ public static class KvCollectionHosting
             {
                 await collection.BuildIndexesAsync(store, new BuildLog(log, collection.Name), stop.Token)
                     .ConfigureAwait(false);
+                await collection.IndexWanted.WaitAsync(CheckInterval, stop.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 return false;
             }
 
@@ -58,7 +60,7 @@ public static class KvCollectionHosting
     {
         while (!stop.IsCancellationRequested)
         {
-            var pause = CheckInterval;
+            var pause = TimeSpan.FromSeconds(1);
             try
             {
                 if (await attempt().ConfigureAwait(false))
@@ -69,11 +71,12 @@ public static class KvCollectionHosting
             catch (Exception failure)
                 when (failure is KvUnavailableException or KvOutcomeUnknownException or OperationCanceledException)
             {
-                pause = TimeSpan.FromSeconds(1);
+                // The store is starting or busy, so the next attempt comes soon.
             }
             catch (Exception failure)
             {
                 log.Error(failure, "Cannot {0}: {1}", what, failure.Message);
+                pause = CheckInterval;
             }
 
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -22,6 +22,7 @@ public sealed class KvCollection<T>
     private const int IdBytesMax = 1_024;
 
     private readonly Key _name;
+    private TaskCompletionSource _indexWanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="name">Up to 256 bytes. With a hash tag in it, the whole collection is in one shard.</param>
     /// <param name="indexes">Up to 16, with different names.</param>
@@ -50,6 +51,9 @@ public sealed class KvCollection<T>
 
     /// <summary>This process is about to add the indexes that a store lacks, so lookups wait for those too.</summary>
     internal bool IsBuiltInBackground { get; set; }
+
+    /// <summary>Completes when a lookup next waits for an index, which wakes the build in the background.</summary>
+    internal Task IndexWanted => Volatile.Read(ref _indexWanted).Task;
 
     /// <summary>Adds or replaces a value, which may take 1 MiB together with its index entries.</summary>
     /// <param name="id">Up to 1,024 bytes.</param>
@@ -324,6 +328,9 @@ public sealed class KvCollection<T>
 
     internal CollectionStore In(IKvStore store) =>
         new(store, new(KvStore.Of(store).Options.Prefix?.Add(_name) ?? _name));
+
+    internal void WantIndex() =>
+        Interlocked.Exchange(ref _indexWanted, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     internal KvIndex<T>? Find(string name)
     {

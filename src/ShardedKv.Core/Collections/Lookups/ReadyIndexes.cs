@@ -72,6 +72,7 @@ internal readonly struct ReadyIndexes<T>(KvCollection<T> collection, CollectionS
                     + (why ?? $"The lookup has waited until its timeout. {HowToBuild}"));
             }
 
+            collection.WantIndex();
             await Task.Delay(pause.Value, cancellation).ConfigureAwait(false);
         }
     }
