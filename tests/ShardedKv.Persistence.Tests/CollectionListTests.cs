@@ -230,7 +230,7 @@ public abstract class CollectionListTests(IKvStore? real = null)
     public async Task A_large_collection_is_checked_once_for_each_build_and_again_after_a_rollback()
     {
         var (posts, scans) = (new KvCollection<Post>("many", ByScore, ByAuthor), 0);
-        var all = Enumerable.Range(0, 10_000).Select(n => new Post($"{n}", "Ann", [], n, null));
+        var all = Enumerable.Range(0, 10_000).Select(n => new Post($"{n}", n == 0 ? "ann" : "Ann", [], n, null));
         await posts.PutManyAsync(_store, all, post => post.Id);
         Assert.Empty(await posts.CheckIndexesAsync(_store));
         _store.After = request => Task.FromResult(scans += request is Scan ? 1 : 0);
@@ -246,7 +246,15 @@ public abstract class CollectionListTests(IKvStore? real = null)
         await next.PutAsync(_store, "4321", new("4321", "Ann", [], 4_321, null));
         await notes.RemoveAsync(NoteKind.Changed, null, default);
 
+        // No sample has that value, so these clients learn of it only from the check that another one makes.
+        var (running, starting) = (new LevelStore(_store), new LevelStore(_store));
+        Assert.Equal(1, await posts.CountAsync(running, ByScore.Is(1)));
+        Assert.Equal(9_998, await posts.CountAsync(running, ByAuthor.Is("Ann")));
+
         Assert.Contains("'author'", Assert.Single(await posts.CheckIndexesAsync(_store)), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<KvIndexException>(() => posts.CountAsync(running, ByAuthor.Is("Ann")));
+        await Assert.ThrowsAsync<KvIndexException>(() => posts.CountAsync(starting, ByAuthor.Is("Ann")));
+        Assert.Equal(1, await posts.CountAsync(running, ByScore.Is(1)));
     }
 
     [Fact]

@@ -43,6 +43,9 @@ internal sealed class IndexVerdict(Lazy<Task<string?>> fault)
 
     public Task<string?> Fault => fault.Value;
 
+    /// <summary>The <see cref="StoredIndex.Disputed"/> value that was among those checked.</summary>
+    public string Disputed { get; init; } = "";
+
     /// <summary>The note for health is written again now and then, because a program that agrees removes it.</summary>
     public bool IsTimeForNote() =>
         Environment.TickCount64 is var now && Volatile.Read(ref _noteAt) is var due && now >= due

@@ -43,6 +43,10 @@ internal sealed record StoredIndex(int Number, string Name, string Kind, bool Is
     /// <summary>Names the last build of a program that has computed the same fields for all values.</summary>
     public string CheckedBy { get; init; } = "";
 
+    /// <summary>The hexadecimal ID of the last value for which a program computed other fields; empty if none did.
+    /// </summary>
+    public string Disputed { get; init; } = "";
+
     /// <summary>Begins the entries whose field is or has a null. They are never global, so they never conflict.
     /// </summary>
     /// <remarks>To a release that knows no such entries, they are another index, which it lacks. So its lookups do not
@@ -107,6 +111,7 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
         {
             HasNulls = line.ElementAtOrDefault(4) == bool.TrueString,
             CheckedBy = line.ElementAtOrDefault(5) ?? "",
+            Disputed = line.ElementAtOrDefault(6) ?? "",
         };
     }
 
@@ -167,7 +172,8 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
     {
         var head = $"2\t{NextNumber}\t{Layout}\t{Version}";
         var lines = Indexes.Select(index =>
-            $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}\t{index.HasNulls}\t{index.CheckedBy}");
+            $"\n{index.Number}\t{index.Name}\t{index.Kind}\t{index.IsComplete}\t{index.HasNulls}\t{index.CheckedBy}"
+            + (index.Disputed == "" ? "" : $"\t{index.Disputed}"));
         return Encoding.UTF8.GetBytes(head + string.Concat(lines));
     }
 }

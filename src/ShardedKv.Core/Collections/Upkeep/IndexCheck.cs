@@ -9,7 +9,9 @@ namespace ShardedKv.Core.Collections;
 /// <summary>Notices that this program computes other fields than an index has stored, so that its lookups would miss
 /// values. From then on they throw, and health warns.</summary>
 /// <remarks>Functions cannot be compared, only their results. A process compares a sample before its first lookup of an
-/// index, and every value that a lookup returns. <see cref="CheckAllAsync"/> compares all of them.</remarks>
+/// index, and every value that a lookup returns. <see cref="CheckAllAsync"/> compares all of them. Whoever finds a
+/// difference names the value in the definition, so that all other clients compare it before their next lookup.
+/// </remarks>
 internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore store)
 {
     /// <summary>So many values are taken from each end, because IDs often grow with time.</summary>
@@ -29,7 +31,7 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
     {
         var key = KeyOf(index);
         var verdict = store.Known.Verdicts.GetOrAdd(
-            key, static (_, with) => new(new(() => with.Check.SampleAsync(with.Index))), (Check: this, Index: index));
+            key, static (_, with) => with.Check.VerdictOn(with.Index), (Check: this, Index: index));
         string? fault;
         try
         {
@@ -39,6 +41,12 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
         {
             store.Known.Verdicts.TryRemove(new(key, verdict));
             throw;
+        }
+
+        if (fault is null && verdict.Disputed != index.Disputed)
+        {
+            store.Known.Verdicts.TryUpdate(key, VerdictOn(index), verdict);
+            return await RequireAsync(index, cancellation).ConfigureAwait(false);
         }
 
         if (fault is not null
@@ -123,6 +131,9 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
     private (Key, int, string) KeyOf(StoredIndex index) =>
         (store.Keys.Name, index.Number, collection.Find(index)!.Build);
 
+    private IndexVerdict VerdictOn(StoredIndex index) =>
+        new(new(() => SampleAsync(index))) { Disputed = index.Disputed };
+
     private string MessageOf(StoredIndex index, Key id) =>
         $"The index '{index.Name}' of '{collection.Name}' computes another field for '{TextKeys.Excerpt(id)}' than it "
         + "has stored, so its function or an enum has changed. Add the changed index under a new name, and drop the "
@@ -138,6 +149,19 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
         var fault = MessageOf(index, id);
         var verdict = store.Known.Verdicts[KeyOf(index)] = new(new(Task.FromResult<string?>(fault)));
         await NoteAsync(index, verdict, fault).ConfigureAwait(false);
+        try
+        {
+            var disputed = Convert.ToHexString(id.Span);
+            await new CollectionStore(store.Current.Unfenced, store.Keys).ChangeAsync(
+                stored => stored?.Find(index.Name)?.Disputed == disputed ? stored
+                    : stored?.WithChanged([index], one => one with { Disputed = disputed }),
+                CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (KvException)
+        {
+            // A reader may be unable to write. The next process that compares all values names one.
+        }
+
         return fault;
     }
 
@@ -169,7 +193,8 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
         var first = new Scan(store.Keys.Values) { Limit = SampleSize };
         IAsyncEnumerable<ValueOfId>[] parts =
         [
-            OfDifferentFieldsAsync(definition, index), store.ValuesAsync(first, CancellationToken.None),
+            DisputedAsync(index), OfDifferentFieldsAsync(definition, index),
+            store.ValuesAsync(first, CancellationToken.None),
             store.ValuesAsync(first with { Descending = true }, CancellationToken.None),
         ];
         foreach (var part in parts)
@@ -188,6 +213,17 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
         }
 
         return null;
+    }
+
+    private async IAsyncEnumerable<ValueOfId> DisputedAsync(StoredIndex index)
+    {
+        var id = Convert.FromHexString(index.Disputed);
+        if (id is not []
+            && await store.Whole.ReadAsync(store.Keys.Value(id), CancellationToken.None).ConfigureAwait(false)
+                is { } found)
+        {
+            yield return new(Key.Of(id), StoredValue.Decode(found.Value)!, found.Revision);
+        }
     }
 
     private async IAsyncEnumerable<ValueOfId> OfDifferentFieldsAsync(StoredCollection definition, StoredIndex index)
