@@ -31,9 +31,11 @@ internal sealed class Settling(World world)
         while (world.Time.Now < end && (missing = Missing()) is not null)
         {
             world.Time.RunUntil(world.Time.Now + Look, () => false);
-            if (Applied() is var now && (now > applied || AwaitsEndOfUpload()))
+
+            // The sum falls when a replica is removed, so only a comparison with the last look shows progress.
+            (var before, applied) = (applied, Applied());
+            if (applied > before || AwaitsEndOfUpload())
             {
-                applied = now;
                 end = new[] { last, new[] { end, world.Time.Now + Bound }.Max() }.Min();
             }
         }
