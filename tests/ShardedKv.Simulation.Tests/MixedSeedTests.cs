@@ -34,6 +34,10 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
         Assert.Null(SeedRun.RunInThreeRounds(907_922, worlds: WorldKind.Collections).Violation);
 
     [Fact]
+    public void A_count_that_is_cut_short_at_a_moving_shard_counts_nothing_behind_its_end() =>
+        Assert.Null(SeedRun.RunInThreeRounds(3_549_295_537_017, worlds: WorldKind.Collections).Violation);
+
+    [Fact]
     public void A_move_ends_although_clients_keep_the_queue_of_proposals_full() =>
         Assert.Null(SeedRun.RunInThreeRounds(912_611, worlds: WorldKind.Collections).Violation);
 

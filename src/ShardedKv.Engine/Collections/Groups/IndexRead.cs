@@ -168,7 +168,7 @@ internal sealed class IndexRead(LookupScope scope, int bytesMax, params IndexSou
             if (cursor.IsMatch && skipped < toSkip)
             {
                 skipped++;
-                if (cursor is { TestsNothing: true, IsExhausted: false }
+                if (stopAt is null && cursor is { TestsNothing: true, IsExhausted: false }
                     && PassRun(merged, toSkip - skipped) is > 0 and var count)
                 {
                     skipped += count;
