@@ -43,7 +43,8 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
 
             foreach (var plan in plans.Where(plan => contents.Definitions.ContainsKey(plan.Target.Shard)))
             {
-                await RemoveAsync(plan, contents.Definitions[plan.Target.Shard], cancellation).ConfigureAwait(false);
+                await RemoveAsync(plan.Following(headers), contents.Definitions[plan.Target.Shard], cancellation)
+                    .ConfigureAwait(false);
             }
 
             await cluster.HoldAsync(backup.Stored.HoldName, isOn: true, cancellation).ConfigureAwait(false);
@@ -67,7 +68,7 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
             var part = new Restore(
                 id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, done, Overwrite: true,
                 [.. some.Select(key => new BackupRow(key, new(1), default) { ExpiresIn = atOnce })]);
-            await cluster.RestoreAsync(part, cancellation).ConfigureAwait(false);
+            await cluster.RestoreAsync(part with { Follows = plan.Follows }, cancellation).ConfigureAwait(false);
             done += some.Length;
         }
     }

@@ -4,6 +4,7 @@ using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Backups.Restoring;
 
@@ -29,6 +30,12 @@ internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<int> Sou
     /// <summary>The collections that keep their present definitions. An older one would make the lookups miss values
     /// in the shards that are not restored.</summary>
     public ImmutableHashSet<string> KeptCollections { get; init; } = [];
+
+    /// <inheritdoc cref="Restore.Follows"/>
+    public RestoreId? Follows { get; init; }
+
+    public RestorePlan Following(BackupHeader[] headers) =>
+        this with { Follows = headers.Single(header => header.Shard.Value == Target.Shard).Restored?.Id ?? default };
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Takes(Key key) => Target.Range.Contains(RoutingKey.Of(key.Span, Hashing))

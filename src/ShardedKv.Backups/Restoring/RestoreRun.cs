@@ -87,8 +87,10 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             await new RestoreHold(cluster, show, Time).BeginAsync(backup, plans, overwrite, cancellation)
                 .ConfigureAwait(false);
             IsHolding = true;
+            headers = await _target.HeadersAsync(plans, cancellation).ConfigureAwait(false);
         }
 
+        plans = [.. plans.Select(plan => plan.Following(headers))];
         var size = new RestoreRequestSize(mayGrow: way.Holds || (way.IsEmpty && Shards is null));
         var mayBeWritten = overwrite || way.Holds || written.Count > 0;
         var (sums, keys) = await LoadAsync(backup, plans, id, mayBeWritten, recordsLast, size, cancellation)

@@ -152,5 +152,6 @@ internal sealed class ShardRestorer(
         new(id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [])
         {
             Packed = RowPacker<BackupRow>.Pack(CollectionsMarshal.AsSpan(_rows)[..rows]),
+            Follows = plan.Follows,
         };
 }

@@ -41,6 +41,11 @@ internal sealed record Restore(
     /// <summary>The same rows, in the form in which the store handles them.</summary>
     internal PackedRows Packed { get => rows.Packed; init => rows = new(value); }
 
+    /// <summary>The restore that the sender has last seen in the shard, with an empty ID if there was none. This one
+    /// begins only if no other has begun since, so a part that the network delivers late overwrites nothing. Null
+    /// begins in any case.</summary>
+    public RestoreId? Follows { get; init; }
+
     /// <summary>It is of the restore for which all other requests wait. This is never encoded, so only a node can set
     /// it.</summary>
     internal bool PassesHold { get; init; }

@@ -14,6 +14,7 @@ internal static class RestoreCodec
     internal const int HeadBytesMax = 128;
 
     private const int RowsField = 8;
+    private const int FollowsField = 9;
 
     public static byte[] Encode(Restore restore)
     {
@@ -35,6 +36,7 @@ internal static class RestoreCodec
     internal static Restore Decode(ReadOnlyMemory<byte> bytes, int bytesMax)
     {
         Guid? id = null;
+        RestoreId? follows = null;
         var numbers = new long[RowsField];
         var otherFields = new ArrayBufferWriter<byte>();
         var rows = PackedRows.Read<BackupRow>(bytes, RowsField, otherFields);
@@ -45,6 +47,9 @@ internal static class RestoreCodec
             {
                 case 1:
                     id = reader.ReadId(type);
+                    break;
+                case FollowsField:
+                    follows = new(reader.ReadId(type));
                     break;
                 case >= 2 and < RowsField:
                     numbers[field] = reader.ReadNumber(type);
@@ -71,14 +76,15 @@ internal static class RestoreCodec
         return new Restore(
             new RestoreId(named), new ShardId((int)numbers[2]), range, new Revision(numbers[5]), numbers[6],
             numbers[7] != 0, [])
-        { Packed = rows };
+        { Packed = rows, Follows = follows };
     }
 
     internal static int SizeOf(Restore restore) =>
         WireWriter.SizeOfMessage(16) + WireWriter.SizeOfNumber(restore.Shard.Value)
         + WireWriter.SizeOfNumber(restore.Range.First) + WireWriter.SizeOfNumber(restore.Range.End)
         + WireWriter.SizeOfNumber(restore.Floor.Value) + WireWriter.SizeOfNumber(restore.After)
-        + WireWriter.SizeOfNumber(restore.Overwrite ? 1 : 0) + restore.Packed.Size;
+        + WireWriter.SizeOfNumber(restore.Overwrite ? 1 : 0) + restore.Packed.Size
+        + (restore.Follows is null ? 0 : WireWriter.SizeOfMessage(16));
 
     internal static void Write(ref WireWriter writer, Restore restore)
     {
@@ -90,5 +96,9 @@ internal static class RestoreCodec
         writer.Number(6, restore.After);
         writer.Number(7, restore.Overwrite ? 1 : 0);
         restore.Packed.Write(ref writer, RowsField);
+        if (restore.Follows is { } earlier)
+        {
+            writer.Id(FollowsField, earlier.Value);
+        }
     }
 }

@@ -32,7 +32,9 @@ internal static class RestoreRules
         var mark = shard.Restored;
         if (mark?.Id != restore.Id)
         {
-            if (restore.After != 0)
+            var isLate = scope.Level >= FeatureLevels.Lookups && restore.Follows is { } seen
+                && seen != (mark?.Id ?? default);
+            if (restore.After != 0 || isLate)
             {
                 // Another restore has begun since, or this is not the shard that received the earlier rows.
                 return new Restored(0);

@@ -40,6 +40,18 @@ public sealed class RestoreTests
         Assert.Equal(("NotFound", "newer@v44", "C@v9"), (group.Text("a"), group.Text("b"), group.Text("c")));
     }
 
+    [Theory, InlineData(FeatureLevels.Lookups, "newer"), InlineData(FeatureLevels.Lookups - 1, "older")]
+    public void A_part_that_arrives_after_the_next_restore_overwrites_nothing(int level, string expected)
+    {
+        var group = Serving(shards: 1);
+        var first = Part(0, 40, ("a", 7, "older")) with { Overwrite = true, Follows = default(RestoreId) };
+        var next = Part(0, 40, ("a", 7, "newer")) with { Id = Another, Overwrite = true, Follows = Backup };
+
+        group.ApplyBytes([.. new[] { first, next, first }.Select(part => GroupCommandCodec.Encode(part, level))]);
+
+        Assert.Equal($"{expected}@v7", group.Text("a"));
+    }
+
     [Fact]
     public void A_part_with_a_gap_before_it_is_not_taken()
     {

@@ -23,6 +23,7 @@ internal sealed class EntityLoad(World world, VirtualTasks tasks, TimeSpan think
     private readonly RegionDoor _door = new(world, tasks, world.Source("doors of the entities"));
     private readonly List<Waiting> _waiting = [];
     private readonly List<Task> _clients = [];
+    private readonly Dictionary<ShardId, RestoreId> _restores = [];
     private int _names;
 
     /// <summary>One ID begins with another, and these two share a partition.</summary>
@@ -192,15 +193,11 @@ internal sealed class EntityLoad(World world, VirtualTasks tasks, TimeSpan think
         }
 
         var head = new BackupRow(Key.Of(entity.Partition.Head("restored"u8)), new(1), new EntityHead(0, 1).Encode());
-        var (_, wasRepeated) = await AskAsync<Restored>(
-            new Restore(new(new Guid(name, 7, 7, new byte[8])), shard.Shard, shard.Range, new(1), 0, true, [head]));
-        fencing.KnownAt = Now;
-
-        // An attempt that arrives after the next restore counts as a new one.
-        foreach (var other in _entities.Where(one => wasRepeated && one.Model.Fencings.Contains(fencing)))
-        {
-            other.Model.Fencings.Add(new Step(Now));
-        }
+        var id = new RestoreId(new Guid(name, 7, 7, new byte[8]));
+        var restore = new Restore(id, shard.Shard, shard.Range, new(1), 0, true, [head]);
+        var (reply, _) = await AskAsync<Restored>(restore with { Follows = _restores.GetValueOrDefault(shard.Shard) });
+        entity.Model.Must(reply.Rows == 1, "a restore was refused");
+        (fencing.KnownAt, _restores[shard.Shard]) = (Now, id);
     }
 
     private async Task CheckInTheEndAsync(Task[] others)
