@@ -117,9 +117,9 @@ internal sealed class StepPace
     public const int PutsMax = 2_000;
 
     /// <summary>A slow disk or a long way makes even a small step long.</summary>
-    private const int PutsMin = 200;
+    private const int PutsMin = 100;
 
-    private static readonly TimeSpan WantedTime = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan WantedTime = TimeSpan.FromMilliseconds(20);
 
     private volatile int _puts = 2 * PutsMin;
 
