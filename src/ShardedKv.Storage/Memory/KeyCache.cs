@@ -6,7 +6,7 @@ internal sealed class KeyCache(long bytesMax, Action? grown = null)
 {
     /// <summary>A block takes longer to read than the few keys that a reader wants. So once the cache is full, only
     /// one miss in this many replaces a block.</summary>
-    private const int MissesPerReplacement = 8;
+    private const int MissesPerReplacement = 32;
 
     private const int GrowthSteps = 16;
 

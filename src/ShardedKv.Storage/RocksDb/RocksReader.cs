@@ -50,10 +50,12 @@ internal sealed unsafe class RocksReader : IDisposable
     }
 
     /// <returns>A copy of the value, or null.</returns>
-    public byte[]? Get(ReadOnlySpan<byte> key)
+    public byte[]? Get(ReadOnlySpan<byte> key, bool fillsCache = true)
     {
         using var call = database.EnterToRead();
-        using var row = Find(call, KeySpace.Rows, key);
+        var options = fillsCache ? snapshot.Options : snapshot.PassingOptions;
+        using var row = Find(call.Connection, options, KeySpace.Rows, key, out var error);
+        database.Check(error);
         return row.Exists ? Value(call, key, row.Bytes, int.MaxValue) : null;
     }
 

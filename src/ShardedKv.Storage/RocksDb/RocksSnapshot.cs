@@ -20,10 +20,14 @@ internal sealed class RocksSnapshot(long changes)
 
     public nint CacheOnlyOptions { get; private set; }
 
+    /// <summary>These add no block to the cache.</summary>
+    public nint PassingOptions { get; private set; }
+
     public void Attach(RocksConnection connection)
     {
         handle = rocksdb_create_snapshot(connection.Handle);
-        (Options, CacheOnlyOptions) = (CreateOptions(), CreateOptions());
+        (Options, CacheOnlyOptions, PassingOptions) = (CreateOptions(), CreateOptions(), CreateOptions());
+        rocksdb_readoptions_set_fill_cache(PassingOptions, 0);
         rocksdb_readoptions_set_read_tier(CacheOnlyOptions, BlockCacheTier);
     }
 
@@ -31,6 +35,7 @@ internal sealed class RocksSnapshot(long changes)
     {
         rocksdb_readoptions_destroy(Options);
         rocksdb_readoptions_destroy(CacheOnlyOptions);
+        rocksdb_readoptions_destroy(PassingOptions);
         rocksdb_release_snapshot(connection.Handle, handle);
     }
 

@@ -63,6 +63,9 @@ internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRan
     /// <returns>A copy of the value, or null.</returns>
     public abstract byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>As <see cref="Get"/>, for a caller that caches the row itself.</summary>
+    public virtual byte[]? GetToCache(ReadOnlySpan<byte> key) => Get(key);
+
     /// <summary>As <see cref="Get"/>, but without waiting for the disk. The caller need not have entered.</summary>
     /// <returns>False if the engine's cache cannot tell, or the row is longer than <paramref name="bytesMax"/>.
     /// </returns>

@@ -23,6 +23,10 @@ internal sealed class RocksView(
     // Fewer keys are looked up faster one by one.
     private const int KeysTogetherMin = 3;
 
+    /// <summary>The block of a row that is cached anyway would only push out others. But the files' indexes and filters
+    /// get into the cache in the same way, so one such read in this many keeps its blocks.</summary>
+    private const int RowsPerCachedBlock = 16;
+
     private readonly RocksReader reader = new(database);
 
     public override ShardTotals Sizes => state.Sizes;
@@ -30,18 +34,10 @@ internal sealed class RocksView(
     /// <summary>Snapshots are taken for a read, and last about as long.</summary>
     public override bool IsRead => Users > 1;
 
-    public override byte[]? Get(ReadOnlySpan<byte> key)
-    {
-        try
-        {
-            return reader.Get(key);
-        }
-        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
-        {
-            failed(failure);
-            throw;
-        }
-    }
+    public override byte[]? Get(ReadOnlySpan<byte> key) => Get(key, fillsCache: true);
+
+    public override byte[]? GetToCache(ReadOnlySpan<byte> key) =>
+        Get(key, fillsCache: Random.Shared.Next(RowsPerCachedBlock) == 0);
 
     public override bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? row)
     {
@@ -139,6 +135,19 @@ internal sealed class RocksView(
     }
 
     protected override void End() => reader.Dispose();
+
+    private byte[]? Get(ReadOnlySpan<byte> key, bool fillsCache)
+    {
+        try
+        {
+            return reader.Get(key, fillsCache);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
 
     private bool Read(
         ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, bool descending, int rowsMax,

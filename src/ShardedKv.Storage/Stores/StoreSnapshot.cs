@@ -43,7 +43,7 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         }
 
         var stored = state.Cache.RowOf(key, hash);
-        if (stored is null && (stored = state.View.Get(key)) is not null)
+        if (stored is null && (stored = state.View.GetToCache(key)) is not null)
         {
             state.Cache.Offer(key, hash, stored);
         }
