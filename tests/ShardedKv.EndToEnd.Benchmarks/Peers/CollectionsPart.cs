@@ -44,8 +44,11 @@ internal static class CollectionsPart
         {
             await peers.AddAsync(
                 Goal.PostgresWithStandbys, () => Build.Current.StartAsync(["documents"], options.OfCollections));
-            await peers.AddAsync(
-                "Marten", () => Build.Current.StartAsync(["marten", options.Marten!], options.OfCollections));
+        }
+
+        if (options is { HasPeers: true, Marten: { } marten })
+        {
+            await peers.AddAsync("Marten", () => Build.Current.StartAsync(["marten", marten], options.OfCollections));
         }
 
         (string Name, LoadProcess Store)[] all =

@@ -26,7 +26,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
           --values   The sizes of the collections, from 1000. The largest is also the number of entities in sizes-many.
           --text     The number of random bytes in the text of a collection's value. The default is 140.
           --cache    The cache of each node with collections, such as 64MiB.
-          --marten   The program of ShardedKv.Marten.Benchmarks, which the peer of collections needs.
+          --marten   The program of ShardedKv.Marten.Benchmarks. Without it, collections leave Marten out.
           --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
         """;
@@ -86,8 +86,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
 
         options = options is { Parts.Count: 0 } ? options with { Parts = DefaultParts } : options;
         var lacksKahuna = options is { HasPeers: true, Kahuna: null } && options.HasAny("typed", "ask", "request");
-        var lacksMarten = options is { HasPeers: true, Marten: null } && options.HasAny("collections");
-        return lacksKahuna || lacksMarten ? null : options;
+        return lacksKahuna ? null : options;
     }
 
     /// <param name="names">Parts, or their first words.</param>
