@@ -88,9 +88,14 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         var (arrivedAt, parent) = (Stopwatch.GetTimestamp(), Spans.Current);
         try
         {
-            var reply = await waiting.Task.WaitAsync(WaitMax, cancellation).ConfigureAwait(false);
+            await ((Task)waiting.Task).WaitAsync(WaitMax, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The leaders would be no faster at a read that is slow here, and would add their work to this one's.
+            var reply = await waiting.Task.WaitAsync(waiting.IsConfirmed ? TimeLeft() : TimeSpan.Zero, cancellation)
+                .ConfigureAwait(false);
             reply = waiting.ConfirmedBy is { } round
-                ? await ReadLongAsync(waiting.Lookup, round, deadline / 2, cancellation).ConfigureAwait(false)
+                ? await ReadLongAsync(waiting.Lookup, round, TimeLeft(), cancellation).ConfigureAwait(false)
                 : reply;
             reply = reply is not null && request is Scan ? LookupRange.ToScanned(waiting.Lookup, reply) : reply;
             if (reply is not null)
@@ -114,6 +119,9 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
 
         var left = deadline - Stopwatch.GetElapsedTime(arrivedAt);
         return await viaRegion(left > WaitMax ? left : WaitMax).ConfigureAwait(false);
+
+        // The other half of the time is for the leaders, in case this node's disk hangs.
+        TimeSpan TimeLeft() => new(Math.Max(0, ((deadline / 2) - Stopwatch.GetElapsedTime(arrivedAt)).Ticks));
     }
 
     /// <returns>Null if the lookup has to go to the region.</returns>
@@ -185,6 +193,7 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         }
 
         var lookups = question.Round.Lookups;
+        lookups.ForEach(static one => one.IsConfirmed = true);
         foreach (var some in lookups.Chunk(LookupsPerTask))
         {
             question.Ports[0].OnDisk(() => Read(some, question, ShortWorkMax, isLast: some[^1] == lookups[^1]));
@@ -251,6 +260,8 @@ internal sealed class DirectLookups(DirectReads direct, RequestInstruments instr
         : TaskCompletionSource<KvReply?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Lookup Lookup => lookup;
+
+        public bool IsConfirmed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
         /// <summary>Set if it has turned out to be long, and has yet to be read by itself.</summary>
         public Question? ConfirmedBy { get; set; }
