@@ -59,11 +59,13 @@ public sealed class CollectionClusterTests
     }
 
     [Fact]
-    public async Task At_a_node_with_all_replicas_random_queries_equal_LINQ()
+    public async Task At_a_node_with_all_replicas_queries_equal_LINQ_and_transactions_see_no_phantoms()
     {
         await using var cluster = await KvTestCluster.StartAsync();
 
         await new Lists(cluster[1].Store).Random_queries_equal_LINQ(CollectionListTests.Setting.Plain, 1_000, 60);
+        await new Isolation(cluster[2].Store)
+            .Of_twenty_transactions_that_add_a_value_if_fewer_than_three_match_three_do("count");
     }
 
     [Fact]
@@ -76,6 +78,8 @@ public sealed class CollectionClusterTests
 
         await new HttpQueries(client).Lookups_pages_and_counts_equal_a_model(seed: 3, isInTransaction: false);
         await new Lists(client).Random_queries_equal_LINQ(CollectionListTests.Setting.Plain, 300, 20);
+        await new Isolation(client).Only_a_change_of_what_was_read_repeats_the_transaction("both", "put x red 2", 2);
+        await new Isolation(client).Only_a_change_of_what_was_read_repeats_the_transaction("find", "delete e", 1);
         await new HttpChanges(client).Conditional_and_bulk_changes_equal_a_model(isUnique: false);
     }
 
@@ -247,6 +251,8 @@ public sealed class CollectionClusterTests
     private sealed class HttpQueries(KvClient client) : CollectionQueryTests(client);
 
     private sealed class Lists(IKvStore store) : CollectionListTests(store);
+
+    private sealed class Isolation(IKvStore store) : CollectionIsolationTests(store);
 
     private sealed class HttpChanges(KvClient client) : CollectionChangeTests(client);
 

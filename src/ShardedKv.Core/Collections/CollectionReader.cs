@@ -76,11 +76,23 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
     }
 
     /// <summary>The store counts the values, unless the transaction has written one of them.</summary>
-    public async Task<long> CountValuesAsync(CancellationToken cancellation) => Written().Count > 0
-        ? await RowsAsync(new Scan(Keys.Values) { Content = ScanContent.Keys }, cancellation)
-            .LongCountAsync(cancellation).ConfigureAwait(false)
-        : ((Scanned)await Store.Whole.SendAsync(new Scan(Keys.Values) { Content = ScanContent.Count }, cancellation)
-            .ConfigureAwait(false)).Count;
+    public async Task<long> CountValuesAsync(CancellationToken cancellation)
+    {
+        if (Written().Count > 0)
+        {
+            return await RowsAsync(new Scan(Keys.Values) { Content = ScanContent.Keys }, cancellation)
+                .LongCountAsync(cancellation).ConfigureAwait(false);
+        }
+
+        await BeginRangeAsync(isCount: true).ConfigureAwait(false);
+        var count = new Scan(Keys.Values) { Content = ScanContent.Count };
+        return ((Scanned)await Store.Whole.SendAsync(count, cancellation).ConfigureAwait(false)).Count;
+    }
+
+    /// <inheritdoc cref="KvTransaction.BeginRangeAsync"/>
+    /// <returns>Null outside of transactions.</returns>
+    public async ValueTask<RangeProgress?> BeginRangeAsync(bool isCount) =>
+        transaction is null ? null : await transaction.BeginRangeAsync(Keys, isCount).ConfigureAwait(false);
 
     /// <summary>What a value holds for the transaction, given what the store has.</summary>
     public Found? SeenOf(Key id, Found stored) => transaction is null ? stored : Seen(Keys.Value(id.Span), stored);
@@ -117,8 +129,12 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
         var replaced = written.Select(write => write.Key).ToHashSet();
         var waiting = new Queue<ScannedRow>(written.Where(write => write.Value is not null)
             .Select(write => new ScannedRow(write.Key, default, write.Value!.Value)));
+        var range = await BeginRangeAsync(isCount: scan.Content == ScanContent.Keys).ConfigureAwait(false);
+        var idAt = Keys.Value([]).Span.Length;
+        range?.First = scan.Range.From is { } from && from.Span.Length > idAt ? Key.Of(from.Memory[idAt..]) : null;
         await foreach (var row in Store.Whole.RowsAsync(scan, cancellation).ConfigureAwait(false))
         {
+            range?.Last = Key.Of(row.Key.Memory[idAt..]);
             while (waiting.TryPeek(out var put) && put.Key < row.Key)
             {
                 yield return waiting.Dequeue();
@@ -130,6 +146,7 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
             }
         }
 
+        range?.Last = null;
         foreach (var put in waiting)
         {
             yield return put;

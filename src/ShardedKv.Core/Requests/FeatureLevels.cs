@@ -201,7 +201,8 @@ internal static class FeatureLevels
     internal const int Entities = 57;
 
     /// <summary>A lookup in a collection is a request of its own, with conditions on several indexes. A put of a
-    /// collection's value can name the revision that it replaces, and a restore the one that it follows.</summary>
+    /// collection's value can name the revision that it replaces, and a restore the one that it follows. A
+    /// transaction can have its lookups checked.</summary>
     internal const int Lookups = 58;
 
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it

@@ -50,6 +50,9 @@ internal enum RequestKind
     WriteEntities = 33,
     RecoverEntity = 34,
     Lookup = 35,
+
+    /// <summary>One group's check of a transaction's lookups.</summary>
+    CheckReads = 36,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -144,6 +147,9 @@ internal static class RequestTypes
 
     public static readonly RequestType Lookup = Declare(
         new("lookup", RequestKind.Lookup, FeatureLevels.Lookups, Subject.Range, Access.Read), Collects);
+
+    public static readonly RequestType CheckReads = Declare(
+        new("check-reads", RequestKind.CheckReads, FeatureLevels.Lookups, Subject.Range, Access.Read));
 
     public static readonly RequestType Watch = Declare(
         new("watch", RequestKind.Watch, FeatureLevels.Watches, Subject.Range, Access.Read), Waits);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 
@@ -64,6 +65,14 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     /// </remarks>
     internal bool GivesWay { get; init; }
 
+    /// <summary>The lookups, listings and counts on which the transaction rests. They count as a last comparison, whose
+    /// conflict has the transaction's key.</summary>
+    internal ImmutableArray<CollectionReads> Reads
+    {
+        get;
+        init => (field, Key) = (value, Key.Memory.IsEmpty && value is [var first, ..] ? first.Keys.Value([]) : Key);
+    } = [];
+
     /// <summary>
     /// The largest encoded size of a transaction: 2 MiB. A larger transaction is rejected with
     /// <see cref="RejectReason.BatchBounds"/>.
@@ -86,23 +95,27 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         Else = WithPrefix(Else, prefix),
     };
 
-    internal override int NeededLevel =>
-        !If.IsDefault && If.Any(static compare => compare.Condition is IfFence) ? FeatureLevels.Entities : 0;
+    internal override int NeededLevel => !Reads.IsEmpty ? FeatureLevels.Lookups
+        : !If.IsDefault && If.Any(static compare => compare.Condition is IfFence) ? FeatureLevels.Entities
+        : 0;
 
     internal override KvRequest ForResend() => GivesWay ? this with { GivesWay = false } : this;
 
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
 
     internal override IEnumerable<Touch> OwnFootprint =>
-        If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint);
+        If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint)
+            .Concat(Reads.Select(reads => Touch.OfRange(reads.Keys.Values, Access.Read)));
 
     internal override long OtherBytes => PayloadSize.OfItems(
-        If, static compare => compare.Key.Memory.Length + new Operands(Condition: compare.Condition).ComparedBytes);
+        If, static compare => compare.Key.Memory.Length + new Operands(Condition: compare.Condition).ComparedBytes)
+        + Reads.Sum(static reads => reads.Encoded.Length);
 
     /// <summary>Compares by content.</summary>
     public bool Equals(Transaction? other) =>
         other is not null && base.Equals(other) && MessageContent.Same(If, other.If)
-        && MessageContent.Same(Then, other.Then) && MessageContent.Same(Else, other.Else);
+        && MessageContent.Same(Then, other.Then) && MessageContent.Same(Else, other.Else)
+        && Reads.SequenceEqual(other.Reads);
 
     /// <inheritdoc />
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Then.AsSpan().Length);

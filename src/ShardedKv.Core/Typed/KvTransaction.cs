@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
@@ -47,6 +48,11 @@ public sealed class KvTransaction
     /// <summary>The collections into which it has put values, each with the call that reads its definition again.
     /// </summary>
     private Dictionary<Key, Func<CancellationToken, Task>>? _collections;
+    private TransactionRanges? _ranges;
+
+    /// <summary>What <see cref="_ranges"/> had when the attempt ended.</summary>
+    private ImmutableArray<CollectionReads>? _rangesRead;
+
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
@@ -81,6 +87,9 @@ public sealed class KvTransaction
 
     /// <summary>Hold it to recall and write several keys in one step.</summary>
     internal Lock Gate => _lock;
+
+    /// <summary>Only for an attempt that has ended.</summary>
+    private ImmutableArray<CollectionReads> RangesRead => _rangesRead ??= _ranges?.ToReads() ?? [];
 
     /// <summary>Reads a key. It sees this transaction's own writes, and gives the same result when repeated.</summary>
     /// <returns>The value, or the type's default if the key is absent.</returns>
@@ -169,9 +178,22 @@ public sealed class KvTransaction
         }
     }
 
+    /// <summary>Notes a lookup, a listing or a count, which the commit then checks. Await it before that read begins.
+    /// </summary>
+    internal Task<RangeProgress> BeginRangeAsync(CollectionKeys keys, bool isCount)
+    {
+        lock (_lock)
+        {
+            CheckOpen();
+            _ranges ??= new(_store);
+        }
+
+        return _ranges.BeginAsync(keys, isCount, _cancellation);
+    }
+
     /// <summary>What a key holds for this transaction, given what a lookup has found in the store.</summary>
-    /// <remarks>A lookup may find more values than a transaction can compare. So only those that it goes on to read or
-    /// change are compared, with the revision that the lookup has seen.</remarks>
+    /// <remarks>The values that it goes on to read or change are compared with the revision that the lookup has seen.
+    /// Below <see cref="FeatureLevels.Lookups"/>, nothing else of a lookup is checked.</remarks>
     internal Found? Overlay(Key key, Found? stored)
     {
         lock (_lock)
@@ -246,15 +268,22 @@ public sealed class KvTransaction
         }
     }
 
-    /// <summary>Ends the attempt. One that only reads or only writes cannot starve, so it takes no turns.</summary>
+    /// <summary>Ends the attempt. One that only reads keys, or only writes, cannot starve, so it takes no turns.
+    /// </summary>
+    /// <remarks>A whole collection has one more key here. Lookups read it, and changes of values write it.</remarks>
     /// <returns>False if it must not commit, because an older call goes first.</returns>
     internal bool HasTurn(UpdateTurns.Call call)
     {
         lock (_lock)
         {
             _hasEnded = true;
-            return _read.Count == 0 || _written.Count == 0 || call.MayWrite(_read.Keys, _written.Keys);
+            return (_ranges is null && (_read.Count == 0 || _written.Count == 0)) || call.MayWrite(
+                _read.Keys.Concat(RangesRead.Select(reads => reads.Keys.Value([]))),
+                _written.Keys.Concat(_written.Keys.Select(CollectionOf).OfType<Key>().Distinct()));
         }
+
+        static Key? CollectionOf(Key key) =>
+            CollectionKeys.IsValue(key.Span, out _, out var id) ? Key.Of(key.Memory[..^id.Length]) : null;
     }
 
     /// <summary>Ends the attempt, and returns what its commit compares.</summary>
@@ -267,13 +296,15 @@ public sealed class KvTransaction
         var (comparisons, writes) = End();
 
         // A single read is already linearizable, and so are reads of one instant.
-        if (writes.IsEmpty && (comparisons.Length <= 1 || comparisons.All(read => _ahead.ContainsKey(read.Key))))
+        if (writes.IsEmpty && RangesRead.IsEmpty
+            && (comparisons.Length <= 1 || comparisons.All(read => _ahead.ContainsKey(read.Key))))
         {
             return true;
         }
 
         var store = _store;
-        if (store.Options.Prefix is { } prefix && _read.Keys.Concat(_written.Keys).Any(IsProtected))
+        if (store.Options.Prefix is { } prefix
+            && (_ranges is not null || _read.Keys.Concat(_written.Keys).Any(IsProtected)))
         {
             store = store.WithoutPrefix();
             writes = [.. writes.Select(write => IsProtected(write.Key) ? write : write.WithPrefix(prefix))];
@@ -284,7 +315,9 @@ public sealed class KvTransaction
         // If a key is only read or only written, another transaction can lock it without causing a conflict.
         var request = new Transaction(comparisons, writes, [])
         {
-            GivesWay = mayGiveWay && _store.Region is not null && _read.Keys.SequenceEqual(_written.Keys),
+            GivesWay = mayGiveWay && _store.Region is not null && _ranges is null
+                && _read.Keys.SequenceEqual(_written.Keys),
+            Reads = RangesRead,
         };
         try
         {
@@ -294,6 +327,11 @@ public sealed class KvTransaction
         catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.CollectionChanged)
         {
             await Task.WhenAll(_collections!.Values.Select(refresh => refresh(_cancellation))).ConfigureAwait(false);
+            return false;
+        }
+        catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.FeatureLevel && !RangesRead.IsEmpty)
+        {
+            StoreKnowledge.Of(_store.Whole).Level.Refused();
             return false;
         }
     }

@@ -94,7 +94,8 @@ public static class KvUpdates
 #pragma warning disable RS0026 // As with Task.Run, the overloads differ in the type of the callback.
     /// <summary>
     /// Runs a serializable transaction over any keys. All of its writes are applied at one instant, at which nothing
-    /// that it has read has changed. Otherwise none of them is applied.
+    /// that it has read has changed, and its lookups, listings and counts of collections would give the same results.
+    /// Otherwise none of them is applied.
     /// </summary>
     /// <param name="body">Reads and writes through the transaction. If it throws, nothing is changed.</param>
     public static Task TransactAsync(

@@ -31,6 +31,7 @@ internal static class RequestCodec
         ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax, part.Others),
         Lookup lookup => WithValue(lookup, LookupCodec.Encode(lookup).Written),
         LookupShards part => WithValue(part, part.Encode()),
+        CheckReads check => WithValue(check, check.Encode()),
         Watch watch => WatchCodec.AddTo(EncodeFields(watch), watch.Range, null, watch.From),
         PollChanges poll =>
             WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From, poll.WantsPersistence),
@@ -47,6 +48,7 @@ internal static class RequestCodec
         {
             RequestKind.Scan => ScanCodec.Decode(bytes),
             RequestKind.Lookup => LookupShards.Decode(new WireFields(bytes).Bytes(3), ReadTierView.Of(bytes).ToTier()),
+            RequestKind.CheckReads => CheckReads.Decode(new WireFields(bytes).Bytes(3)),
             RequestKind.Watch => WatchCodec.Decode(bytes),
             RequestKind.GetMany => ManyCodec.DecodeGets(bytes),
             RequestKind.PutMany => ManyCodec.DecodePuts(bytes),

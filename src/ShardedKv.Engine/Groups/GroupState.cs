@@ -177,7 +177,10 @@ internal sealed class GroupState
         Limits,
         [
             .. Serving.Select(one =>
-                OwnedShard.Of(one.IndexOwner, one.Range, one.TimeOffset, one.Newest, one.Values, one.Locks)),
+                OwnedShard.Of(one.IndexOwner, one.Range, one.TimeOffset, one.Newest, one.Values, one.Locks) with
+                {
+                    Recent = one.Recent,
+                }),
         ]);
 
     private HandOffView ViewOfHandOffs() => new(

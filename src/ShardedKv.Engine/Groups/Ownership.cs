@@ -25,6 +25,9 @@ internal sealed record OwnedShard(
 {
     public IndexOwner IndexOwner { get; private init; }
 
+    /// <summary>Null in a view that was loaded from a snapshot.</summary>
+    public RecentValues? Recent { get; init; }
+
     public static OwnedShard Of(
         IndexOwner copy, RoutingRange range, long timeOffset, NewestRevision newest, ExpiryRows? expiring = null,
         ExpiryRows? expiringLocks = null)

@@ -51,6 +51,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     public ChangeRows Changes { get; } = new(
         StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation), record.Changes);
 
+    public RecentValues Recent { get; } = new(record.Range, record.Revision);
+
     public TransactionRows Transactions { get; } = new(
         StoreKeys.TransactionPrefix(StoreKeys.PreparedKind, KeyspaceId.Default, shard, record.Generation),
         StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, record.Generation),
@@ -127,13 +129,13 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     /// <summary>Saves the in-memory state that tentative writes change, for <see cref="Undo"/>. The writes themselves
     /// must go to a nested <see cref="ApplyScope"/>.</summary>
-    public SavedShard Save() => new(Revision, Values.Saved, Changes.Added);
+    public SavedShard Save() => new(Revision, Values.Saved, Changes.Added, Recent.Added);
 
     public void Undo(in SavedShard saved)
     {
         Revision = saved.Revision;
         Values.Saved = saved.Values;
-        Changes.Added = saved.Changes;
+        (Changes.Added, Recent.Added) = (saved.Changes, saved.Recent);
     }
 
     /// <summary>Stores <paramref name="head"/> followed by <paramref name="tail"/> under a new revision, and records
@@ -163,7 +165,13 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     /// <param name="row">The row as <see cref="ValueRow"/> encodes it, or null to delete it.</param>
     public void WriteRow(byte[] stored, byte[]? row, ApplyScope scope)
     {
-        IndexRows.Change(stored, row, IndexOwner, scope);
+        if (StoreKeys.KeyOf(stored) is var key && CollectionKeys.IsValue(key.Span, out _, out _))
+        {
+            var old = scope.TryGet(stored, out var there) ? there : default(ReadOnlyMemory<byte>?);
+            IndexRows.Change(key.Span, old, row, IndexOwner, scope);
+            Recent.Add(key, old, row is null ? default(ReadOnlyMemory<byte>?) : row);
+        }
+
         if (row is null)
         {
             Values.Delete(stored, scope);
@@ -196,6 +204,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
             if (ReservedKeys.Contains(key) && CollectionKeys.IsValue(key, out _, out _))
             {
                 IndexRows.Change(key, old: null, run.RowAt(place), IndexOwner, scope);
+                Recent.AddUnknown();
             }
         }
 
@@ -253,6 +262,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
             Changes.Keep(manifest.Revision, until, manifest.ChangesOmitParts);
         }
 
+        Recent.AddUnknown();
         Copy = null;
         State = ShardState.Serving;
         if (LostAt is not null)
@@ -267,6 +277,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     {
         (State, LostAt, To, FrozenAt) = (ShardState.Serving, null, null, default);
         Revision = Revision < floor ? floor : Revision;
+        Recent.AddUnknown();
     }
 
     /// <summary>Ends an incomplete copy with the rows that it has, because a recovery has found no complete copy of the
@@ -285,6 +296,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Values.Flush(scope);
         Locks.Flush(scope);
         Changes.Flush(TimeAt(logTime), batch);
+        Recent.Flush(Revision);
         IsTouched = false;
         HasStagedChanges = false;
 
@@ -338,4 +350,5 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
 /// <summary>The in-memory state of a generation that <see cref="ShardGeneration.Undo"/> restores after tentative
 /// writes.</summary>
-internal readonly record struct SavedShard(Revision Revision, (byte[]? Start, bool IsFirstGone) Values, int Changes);
+internal readonly record struct SavedShard(
+    Revision Revision, (byte[]? Start, bool IsFirstGone) Values, int Changes, int Recent);

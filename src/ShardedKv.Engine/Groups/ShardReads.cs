@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Entities;
@@ -161,15 +162,10 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
     /// <inheritdoc cref="Scan"/>
     public KvReply LookUp(LookupShards request)
     {
-        var (tier, shards) = (request.Lookup.Tier, new ListedShard[request.Shards.Length]);
-        for (var place = 0; place < shards.Length; place++)
+        var tier = request.Lookup.Tier;
+        if (Served(request.Shards) is not { } shards)
         {
-            if (view.ShardOf(request.Shards[place]) is not { } served)
-            {
-                return new WrongShard(view.Number);
-            }
-
-            shards[place] = WithoutTime(served);
+            return new WrongShard(view.Number);
         }
 
         if (Array.Exists(shards, shard => IsTooStale(tier, shard.Owned.Shard, shard.Revision)))
@@ -193,6 +189,11 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             Seen = request.SpansShards ? seen : SessionToken.Empty,
         };
     }
+
+    /// <inheritdoc cref="Scan"/>
+    public KvReply Check(CheckReads request) => Served(request.Shards) is { } shards
+        ? new StepDone((long)(ReadCheck.Holds(request, shards, snapshot) ? Decision.Then : Decision.Else), default)
+        : new WrongShard(view.Number);
 
     /// <summary>Returns all served shards with their revisions, for index lookups.</summary>
     public IndexSource AsIndexSource()
@@ -241,6 +242,23 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
         tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
+
+    /// <returns>Null if one of these shards is not served here.</returns>
+    private ListedShard[]? Served(ImmutableArray<RoutingRange> ranges)
+    {
+        var shards = new ListedShard[ranges.Length];
+        for (var place = 0; place < shards.Length; place++)
+        {
+            if (view.ShardOf(ranges[place]) is not { } served)
+            {
+                return null;
+            }
+
+            shards[place] = WithoutTime(served);
+        }
+
+        return shards;
+    }
 
     /// <summary>The values of collections never expire, so their shards need no time.</summary>
     private ListedShard WithoutTime(OwnedShard owned)

@@ -29,6 +29,7 @@ internal static class ShardRules
         GetMany many => ManyReads.Read(new GetShardKeys(many.Keys, many.Tier, 0), reads),
         RecoverEntity entity => reads.Recover(entity),
         LookupShards lookup => reads.LookUp(lookup),
+        CheckReads check => reads.Check(check),
         ScanShard { Scan.IsLookup: true } scan => LookupShards.Of(scan) is { } lookup
             ? LookupRange.ToScanned(lookup.Lookup, reads.LookUp(lookup))
             : Rejections.NoRead,

@@ -13,6 +13,9 @@ internal sealed class TransactionDocument
 
     [Field("The operations to run otherwise.")]
     public KeyOperationDocument[]? Else { get; set; }
+
+    [Field("What the transaction has read of each collection. Only the .NET client sends it.")]
+    public Base64Bytes[]? Reads64 { get; set; }
 }
 
 [Document("Comparison", "A key and one condition.", IsClosed = true)]

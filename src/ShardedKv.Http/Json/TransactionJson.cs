@@ -1,7 +1,10 @@
+using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Text.Json;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Http.Json;
@@ -41,6 +44,9 @@ internal static class TransactionJson
             If = transaction.If.IsDefault ? [] : [.. transaction.If.Select(DocumentOf)],
             Then = KeyOperationJson.DocumentsOf(transaction.Then),
             Else = KeyOperationJson.DocumentsOf(transaction.Else),
+            Reads64 = transaction.Reads.IsEmpty
+                ? null
+                : [.. transaction.Reads.Select(one => new Base64Bytes(one.Encoded))],
         };
         return ContractJson.Write(document, ContractJson.Types.TransactionDocument);
 
@@ -95,7 +101,23 @@ internal static class TransactionJson
         return new Transaction(
             List(root, "if", "comparison", ReadCompare),
             List(root, "then", "operation", operation),
-            List(root, "else", "operation", operation));
+            List(root, "else", "operation", operation))
+        {
+            Reads = root.TryGetProperty("reads64", out var reads) ? ReadsOf(reads) : [],
+        };
+    }
+
+    private static ImmutableArray<CollectionReads> ReadsOf(JsonElement list)
+    {
+        try
+        {
+            var encoded = list.EnumerateArray().Select(one => Base64Url.DecodeFromChars(one.GetString()));
+            return [.. encoded.Select(bytes => CollectionReads.Decode(bytes))];
+        }
+        catch (Exception failure) when (failure is FormatException or InvalidOperationException or CoreFormatException)
+        {
+            throw new FormatException("The transaction's reads64 field is not as the .NET client writes it.", failure);
+        }
     }
 
     private static ImmutableArray<T> List<T>(JsonElement root, string name, string what, Func<JsonFields, T> read)

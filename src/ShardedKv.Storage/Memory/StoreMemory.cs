@@ -11,8 +11,8 @@ namespace ShardedKv.Storage.Memory;
 /// since it takes no more. Pages: every connection to a file gets an equal share of the bound, at least
 /// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment. All RocksDB
 /// stores share one block cache of the same bound. While stores of both engines are open, each engine has half. The
-/// engines'
-/// caches shrink as <see cref="Rows"/> grows to five eighths of the bound, and <see cref="Keys"/> to one.</remarks>
+/// engines' caches shrink as <see cref="Rows"/> grows to five eighths of the bound, and <see cref="Keys"/> to
+/// one.</remarks>
 internal sealed class StoreMemory
 {
     /// <summary>Below this SQLite reads its inner pages again and again; with more connections than that, the bound on pages is passed.

@@ -21,6 +21,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     private readonly List<(Round Round, Task<Judgement> Verdict)> _rounds = [];
     private readonly TellingClient? _teller = profile.HasTeller ? new(world, profile, world.Source("teller")) : null;
     private RestoreLoad? _restore;
+    private SeatLoad? _seats;
 
     /// <summary>Whether the clients of all rounds have stopped.</summary>
     public bool IsClosing =>
@@ -44,6 +45,12 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     {
         _teller?.Begin();
         Collection?.Begin();
+        if (Collection is not null && world.Source("has seats").Chance(70))
+        {
+            var thinkMax = profile.Pace + TimeSpan.FromMilliseconds(profile.IsForCollections ? 40 : 300);
+            (_seats = new(world, _tasks, thinkMax)).Begin();
+        }
+
         Entities?.Begin();
         if (profile.IsForEntities)
         {
@@ -77,13 +84,14 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         var end = world.Time.Now + RoundMax;
         if (!world.Time.RunUntil(
             end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && AreOthersDone
-                && Entities?.IsDone != false))
+                && Entities?.IsDone != false && _seats?.IsDone != false))
         {
             throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
         }
 
         _restore?.End();
         Entities?.End();
+        _seats?.End();
         foreach (var judgement in _rounds.Select(round => round.Verdict.GetAwaiter().GetResult()))
         {
             Answered += judgement.History.Count(exchange => exchange.IsDefinite);

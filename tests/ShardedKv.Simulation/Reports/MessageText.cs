@@ -3,6 +3,7 @@ using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
@@ -50,6 +51,7 @@ internal static class MessageText
             + $" after {lookup.After}, offset {lookup.Offset}, {lookup.Limit} at most",
         Transaction whole => $"if ({string.Join(", ", whole.If.Select(one => $"{one.Key} {Of(one.Condition)}"))}) "
             + $"then ({string.Join(", ", whole.Then.Select(Of))}) else ({string.Join(", ", whole.Else.Select(Of))})",
+        CheckReads check => $"check the reads of {check.Attempt} since {check.Reads.Since}",
         TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
         Restore part =>
             $"restore {part.Shard} after {part.After} ({string.Join(", ", part.Rows.Select(row => row.Key))})",

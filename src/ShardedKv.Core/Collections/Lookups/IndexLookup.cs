@@ -113,7 +113,7 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
 
     public async Task<long> CountAsync(CancellationToken cancellation)
     {
-        var matches = new MatchReader<T>(collection, reader, query.ToCount());
+        var matches = new MatchReader<T>(collection, reader, query.ToCount()) { IsCount = true };
         if (await matches.TryCountAsync(cancellation).ConfigureAwait(false) is { } counted)
         {
             return counted;

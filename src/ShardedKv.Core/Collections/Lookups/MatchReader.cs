@@ -19,6 +19,12 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
     /// </summary>
     private readonly IReadOnlyDictionary<Key, ReadOnlyMemory<byte>?> _written = reader.Written();
 
+    /// <summary>What the caller's transaction will check of these reads.</summary>
+    private RangeProgress? _range;
+
+    /// <summary>The caller uses only the number of the matches.</summary>
+    public bool IsCount { get; init; }
+
     /// <summary>The store counts the entries.</summary>
     /// <returns>Null if that is not enough, and the values have to be read.</returns>
     public async Task<long?> TryCountAsync(CancellationToken cancellation)
@@ -37,6 +43,7 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
 
             if (await pages.CountAsync(cancellation).ConfigureAwait(false) is { } counted)
             {
+                _range?.Query = counted.Query;
                 await CoverAsync(counted, cancellation).ConfigureAwait(false);
                 return counted.Skipped + Unlisted(pages, counted, after: null).Count();
             }
@@ -66,6 +73,9 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
                 continue;
             }
 
+            _range?.First = _range.Query is null ? after : _range.First;
+            _range?.Query = page.Query;
+            _range?.Last = page.Next;
             if (_written.Count + page.Uncovered.Count == 0)
             {
                 return (pages, page);
@@ -100,8 +110,15 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
     public bool IsFirst(IndexPages pages, IndexPage page, Match match) =>
         !query.Order.HasRepeats || PlacesOf(pages, page, match.Id, match.Found)[0] == match.Place;
 
-    private ValueTask<IndexPages?> OpenAsync(CancellationToken cancellation) =>
-        new ReadyIndexes<T>(collection, _store, query).OpenAsync(cancellation);
+    private ValueTask<IndexPages?> OpenAsync(CancellationToken cancellation) => reader.IsInTransaction && _range is null
+        ? BeginAndOpenAsync(cancellation)
+        : new ReadyIndexes<T>(collection, _store, query).OpenAsync(cancellation);
+
+    private async ValueTask<IndexPages?> BeginAndOpenAsync(CancellationToken cancellation)
+    {
+        _range = await reader.BeginRangeAsync(IsCount).ConfigureAwait(false);
+        return await OpenAsync(cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>The entries that the uncovered and the written values would have in a page.</summary>
     private IEnumerable<PlacedValue> Unlisted(IndexPages pages, IndexPage page, Key? after) =>

@@ -62,20 +62,20 @@ internal static class LookupCodec
         };
     }
 
-    private static void Write(WireBuilder message, IndexCondition condition) => message.Each(
+    public static void Write(WireBuilder message, IndexCondition condition) => message.Each(
         1, condition.Parts, static (part, one) => part.Number(1, (uint)one.Index).Each(2, one.Fields.All, Write));
+
+    public static IndexCondition ConditionOf(ReadOnlyMemory<byte> bytes) =>
+        WireReader.ReadAll(bytes, 1, PartOf, PartsMax) is var parts
+            && (parts is [_] || (parts is [var one, var other] && one.Index != other.Index))
+            ? new([.. parts])
+            : throw new CoreFormatException("a lookup's condition needs one index, or two different ones");
 
     // No range is empty, so none ends at the empty bound.
     private static void Write(WireBuilder message, FieldRange range) => message.Bytes(1, range.From).Bytes(2, range.To);
 
     private static void Write(WireBuilder message, ScannedRow row) =>
         message.Bytes(1, row.Key.Span).Number(2, row.Revision.Value).Bytes(3, row.Value.Span);
-
-    private static IndexCondition ConditionOf(ReadOnlyMemory<byte> bytes) =>
-        WireReader.ReadAll(bytes, 1, PartOf, PartsMax) is var parts
-            && (parts is [_] || (parts is [var one, var other] && one.Index != other.Index))
-            ? new([.. parts])
-            : throw new CoreFormatException("a lookup's condition needs one index, or two different ones");
 
     // Leaving out the values without a field can split one range.
     private static IndexPart PartOf(ReadOnlyMemory<byte> bytes) => new(

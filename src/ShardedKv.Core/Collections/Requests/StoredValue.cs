@@ -110,6 +110,27 @@ internal sealed record StoredValue(
         return reader.TrySeek(PayloadField, out var type) ? reader.ReadBytes(type) : default;
     }
 
+    /// <summary>What follows the payload, which <see cref="Decode"/> reads as a value without one. It never throws.
+    /// </summary>
+    public static ReadOnlyMemory<byte> WithoutPayload(ReadOnlyMemory<byte> stored)
+    {
+        try
+        {
+            var reader = new WireReader(stored);
+            if (!reader.TryReadTag(out var field, out var type) || field != PayloadField)
+            {
+                return stored;
+            }
+
+            reader.Skip(type);
+            return stored[reader.Position..];
+        }
+        catch (CoreFormatException)
+        {
+            return default;
+        }
+    }
+
     public static int NumberOf(Key entry) => BinaryPrimitives.ReadInt32BigEndian(entry.Span);
 
     public bool Covers(int index)

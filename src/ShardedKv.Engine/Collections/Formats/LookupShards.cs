@@ -34,13 +34,22 @@ internal sealed record LookupShards(Lookup Lookup, ImmutableArray<RoutingRange> 
     public static KvRequest Decode(ReadOnlyMemory<byte> bytes, ReadTier tier)
     {
         var (lookup, bytesMax) = (LookupCodec.Decode(bytes, tier), new WireFields(bytes).Number(BytesMaxField));
-        var shards = WireReader.ReadAll(bytes, ShardsField, RangeOf, ScanShard.ShardsMax);
-        return shards is [] ? lookup
-            : bytesMax is >= 0 and <= Scan.BytesMax
-                && shards.Zip(shards.Skip(1)).All(pair => pair.First.End <= pair.Second.First)
-                ? new LookupShards(lookup, [.. shards], (int)bytesMax)
-            : throw new CoreFormatException(
-                $"a lookup's shards are out of order, or its limit of {bytesMax} bytes is invalid");
+        return ShardsIn(bytes) is not [_, ..] shards ? lookup
+            : bytesMax is >= 0 and <= Scan.BytesMax ? new LookupShards(lookup, shards, (int)bytesMax)
+            : throw new CoreFormatException($"a lookup's limit of {bytesMax} bytes is invalid");
+    }
+
+    /// <summary>Adds the field that names the shards.</summary>
+    public static WireBuilder With(WireBuilder request, ImmutableArray<RoutingRange> shards) => request
+        .Each(ShardsField, shards, static (message, shard) => message.Number(1, shard.First).Number(2, shard.End));
+
+    /// <exception cref="CoreFormatException">They are malformed.</exception>
+    public static ImmutableArray<RoutingRange> ShardsIn(ReadOnlyMemory<byte> request)
+    {
+        var shards = WireReader.ReadAll(request, ShardsField, RangeOf, ScanShard.ShardsMax);
+        return shards.Zip(shards.Skip(1)).All(pair => pair.First.End <= pair.Second.First)
+            ? [.. shards]
+            : throw new CoreFormatException("a lookup's shards are out of order");
 
         static RoutingRange RangeOf(ReadOnlyMemory<byte> message)
         {
@@ -58,9 +67,8 @@ internal sealed record LookupShards(Lookup Lookup, ImmutableArray<RoutingRange> 
 
     public ScanShard AsScan() => new(LookupRange.ScanOf(Lookup), Shards[0], BytesMax) { Others = Shards[1..] };
 
-    public ReadOnlyMemory<byte> Encode() => LookupCodec.Encode(Lookup)
-        .Each(ShardsField, Shards, static (message, shard) => message.Number(1, shard.First).Number(2, shard.End))
-        .Number(BytesMaxField, BytesMax).Written;
+    public ReadOnlyMemory<byte> Encode() =>
+        With(LookupCodec.Encode(Lookup), Shards).Number(BytesMaxField, BytesMax).Written;
 
     public override Func<Key, bool> KeysToReserve(KeyHashing hashing)
     {

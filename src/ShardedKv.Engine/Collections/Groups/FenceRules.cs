@@ -8,8 +8,7 @@ namespace ShardedKv.Engine.Collections;
 
 /// <summary>Decides which puts a shard refuses because of a collection: those that would lower a
 /// <see cref="VersionFence"/>, values that were indexed under another version of the definition, and values that were
-/// to
-/// replace another revision.</summary>
+/// to replace another revision.</summary>
 internal static class FenceRules
 {
     /// <param name="stored">The key of the row that the put would write.</param>

@@ -223,26 +223,12 @@ internal sealed class IndexRead(LookupScope scope, int bytesMax, params IndexSou
     /// </summary>
     private bool MayChange(OwnedShard shard, IStoreSnapshot snapshot, Key? last)
     {
-        var values = StoreKeys.Value(shard.LockPrefix, scope.Values.Span);
-        foreach (var (locked, holder) in snapshot.Scan(values, StoreKeys.EndOf(values)))
+        foreach (var (_, (key, before, after)) in LockedKeys.WritesIn(shard, scope.Values, snapshot))
         {
-            var key = StoreKeys.KeyOf(locked);
-            var writes = LockedKeys.PartOf(shard, holder, snapshot).View.Operations
-                .Where(operation => operation.Type.Access != Access.Read)
-                .Where(operation => operation.Key.Span.SequenceEqual(key.Span))
-                .Select(operation => MatchesOf(key.Span, operation.Value, last)).ToList();
-            if (writes.Count == 0)
-            {
-                continue;
-            }
-
-            var stored = snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
-                ? MatchesOf(key.Span, ValueRow.ValueOf(row), last)
-                : 0;
-
             // A count does not change with a value that matches before and after.
+            var stored = MatchesOf(key.Span, before.GetValueOrDefault(), last);
             var unchanged = _lookup.Content == ScanContent.Count ? stored ?? 0 : 0;
-            if (stored != unchanged || writes.Exists(matches => matches != unchanged))
+            if (stored != unchanged || MatchesOf(key.Span, after.GetValueOrDefault(), last) != unchanged)
             {
                 return true;
             }

@@ -46,19 +46,7 @@ internal static class IndexRows
     public static byte[] StartOf(ReadOnlySpan<byte> name) =>
         [.. StoreKeys.IndexRowsFirst, .. name, CollectionKeys.NameEnd];
 
-    /// <summary>Updates the index rows for a change of a value. Call this before the value's row is written.</summary>
-    /// <param name="stored">The key of the value's row.</param>
-    /// <param name="row">The new row; null if the value is deleted.</param>
-    public static void Change(byte[] stored, byte[]? row, IndexOwner owner, ApplyScope scope)
-    {
-        var key = StoreKeys.KeyOf(stored).Span;
-        if (CollectionKeys.IsValue(key, out _, out _))
-        {
-            Change(key, scope.TryGet(stored, out var old) ? old : default(ReadOnlyMemory<byte>?), row, owner, scope);
-        }
-    }
-
-    /// <summary>Updates the index rows for a change of a collection's value whose old row is known.</summary>
+    /// <summary>Updates the index rows for a change of a collection's value.</summary>
     /// <param name="old">The row that is replaced; null if there is none.</param>
     public static void Change(
         ReadOnlySpan<byte> key, ReadOnlyMemory<byte>? old, byte[]? row, IndexOwner owner, ApplyScope scope)

@@ -11,10 +11,8 @@ namespace ShardedKv.Engine.Collections;
 /// <summary>Asks each group for its matches of a lookup, and merges the replies into one order.</summary>
 /// <remarks>
 /// <para>Each group is asked for its share of the page and some more, as in <see cref="ScanCoordinator"/>. For an
-/// offset
-/// the groups send only places. The answer then says how many of them were passed, and the client asks again from
-/// there.
-/// A count goes on in each group until it has ended there.</para>
+/// offset the groups send only places. The answer then says how many of them were passed, and the client asks again
+/// from there. A count goes on in each group until it has ended there.</para>
 /// <para>A group that cannot answer for all its shards at once is asked for each shard instead.</para>
 /// </remarks>
 /// <param name="isScan">The client has sent a <see cref="LookupRange"/>, so the groups may know only that form.</param>

@@ -52,8 +52,8 @@ internal sealed class LookupRounds<TLookup>
     public bool Refuse(LookupRound<TLookup> round) => End(round, isFast: false);
 
     /// <summary>Lets the next round begin. To be called when the last lookup of a round that has ended is being read.
-    /// An
-    /// earlier round would cost as many messages for fewer lookups, which would then wait for threads anyway.</summary>
+    /// An earlier round would cost as many messages for fewer lookups, which would then wait for threads
+    /// anyway.</summary>
     /// <returns>Whether lookups wait for the next round.</returns>
     public bool Retire(LookupRound<TLookup> round)
     {

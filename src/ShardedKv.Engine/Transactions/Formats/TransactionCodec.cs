@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -15,6 +16,7 @@ internal static class TransactionCodec
     private const int ThenField = 4;
     private const int ElseField = 5;
     private const int KeysField = 6;
+    private const int ReadsField = 15;
 
     /// <summary>Represents a whole transaction as a commit step with an empty attempt ID, which is how it is
     /// encoded.</summary>
@@ -24,6 +26,7 @@ internal static class TransactionCodec
             If = transaction.If,
             Then = transaction.Then,
             Else = transaction.Else,
+            Reads = transaction.Reads,
             Decision = Decision.Then
         };
 
@@ -42,6 +45,11 @@ internal static class TransactionCodec
         foreach (var key in step.Keys)
         {
             bytes += WireWriter.SizeOfMessage(key.Memory.Length);
+        }
+
+        foreach (var reads in step.Reads)
+        {
+            bytes += WireWriter.SizeOfBytes(reads.Encoded.Length);
         }
 
         return bytes + SizeOf(step.Then) + SizeOf(step.Else);
@@ -82,6 +90,11 @@ internal static class TransactionCodec
         {
             writer.Id(13, id.Value);
             writer.Id(14, digest);
+        }
+
+        foreach (var reads in step.Reads)
+        {
+            writer.Bytes(ReadsField, reads.Encoded);
         }
     }
 
@@ -184,6 +197,9 @@ internal static class TransactionCodec
         };
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default
             ? new Transaction(step.If, step.Then, step.Else)
+            {
+                Reads = [.. WireReader.ReadAll(value, ReadsField, CollectionReads.Decode, Transaction.OperationsMax)],
+            }
             : step;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -56,6 +57,9 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     public ImmutableArray<KvRequest> Then { get; init; } = [];
 
     public ImmutableArray<KvRequest> Else { get; init; } = [];
+
+    /// <summary>Only the step that encodes a whole transaction has them. No shard gets that one.</summary>
+    public ImmutableArray<CollectionReads> Reads { get; init; } = [];
 
     /// <summary>Keys whose meaning depends on <see cref="Kind"/>. A prepare has one key of the deciding shard. A commit
     /// has one key of each prepared shard, and a confirm one of each shard that has resolved its part. A resolve has

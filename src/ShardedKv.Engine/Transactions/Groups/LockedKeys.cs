@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Store;
 
@@ -24,6 +25,23 @@ internal static class LockedKeys
         return snapshot.TryGet(StoreKeys.Transaction(prepared, new Guid(holder.Span, bigEndian: true)), out var row)
             ? TransactionRows.ReadPrepared(row)
             : throw new Raft.InvariantException("a locked key belongs to a prepared part");
+    }
+
+    /// <summary>What the prepared parts may do to the keys with a prefix, whichever branch is chosen. The keys must be
+    /// those of a collection's values, which are only put and deleted.</summary>
+    public static IEnumerable<(Guid Attempt, ValueChange Change)> WritesIn(
+        OwnedShard shard, Key prefix, IStoreSnapshot snapshot)
+    {
+        var start = StoreKeys.Value(shard.LockPrefix, prefix.Span);
+        return from locked in snapshot.Scan(start, StoreKeys.EndOf(start))
+               let key = StoreKeys.KeyOf(locked.Key)
+               from operation in PartOf(shard, locked.Value, snapshot).View.Operations
+               where operation.Type.Access != Access.Read && operation.Key.Span.SequenceEqual(key.Span)
+               let before = snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
+                   ? ValueRow.ValueOf(row)
+                   : default(ReadOnlyMemory<byte>?)
+               let after = operation.Type.Has(OperandKinds.Value) ? operation.Value : default(ReadOnlyMemory<byte>?)
+               select (new Guid(locked.Value.Span, bigEndian: true), new ValueChange(key, before, after));
     }
 
     /// <summary>Whether a locked key in the range has passed its expiry time. Its transaction may still renew

@@ -60,6 +60,10 @@ internal abstract record CoordinatorState
     /// <param name="IsLockLost">A shard has refused the fencing token, so the attempt will be aborted.</param>
     internal sealed record AwaitingClaim(int Prepared, bool IsLockLost) : CoordinatorState;
 
+    /// <summary>All parts hold their locks, and the groups check the transaction's lookups. <see cref="Deciding"/>
+    /// follows.</summary>
+    internal sealed record Checking(ReadChecks Round) : CoordinatorState;
+
     /// <summary>The commit has been sent to the deciding shard. If the attempt was aborted meanwhile at a participant's
     /// request, a new attempt follows.</summary>
     /// <param name="Prepared">How many parts hold locks.</param>

@@ -73,6 +73,11 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     protected override IReadOnlyList<KvRequest> FirstSteps()
     {
+        if (Parts.Count == 1 && Checks is not [])
+        {
+            return [.. BeginChecks().Select(check => check.Request)];
+        }
+
         if (Parts.Count == 1)
         {
             // A transaction in one shard is one ordinary write.
@@ -88,7 +93,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return [NewGatedAttempt()];
         }
 
-        var inTwoRounds = MayCommitInParallel && Parts.Count <= ParallelCommit.PartsMax;
+        var inTwoRounds = MayCommitInParallel && Parts.Count <= ParallelCommit.PartsMax && Checks is [];
         if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds || Transaction.GivesWay)
             && Transaction.Holding is null)
         {
@@ -117,6 +122,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         Releasing releasing => HandleReleaseReply(releasing, part, reply),
         PreparingInOrder ordered => HandleOrderedReply(ordered, part, reply),
         AwaitingClaim awaiting => HandleLateClaimReply(awaiting, reply),
+        Checking(var round) => HandleCheckReply(round, part, reply),
         Deciding deciding when reply is StepDone done => HandleDecision(deciding, Decider.Read(done)),
         Deciding when FailsFastOnLock && reply is KeyLocked =>
             BeginReleases([.. Enumerable.Range(0, ParticipantCount)], isLockLost: false),
@@ -332,6 +338,33 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return BeginDecision(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
     }
 
+    private List<(int Part, KvRequest Request)> BeginChecks()
+    {
+        var round = new ReadChecks();
+        state = new Checking(round);
+        return [.. Checks.Select(check => round.Ask(check with { Attempt = Attempt }))];
+    }
+
+    private TransactionStep? HandleCheckReply(ReadChecks round, int part, KvReply reply)
+    {
+        if (round.HandleReply(part, reply) is not { } further)
+        {
+            Fail(reply, Enumerable.Range(0, ParticipantCount), uncertain: []);
+            return null;
+        }
+
+        further.ForEach(PendingParts.Enqueue);
+        var checkedReads =
+            new StepResult(Decision.None) { ConflictIndex = round.HasConflict ? Transaction.If.Length : null };
+        if (round.IsAnswered && ParticipantCount == 0)
+        {
+            Result = new TransactionDone(CombineResults(checkedReads).Conflict, []);
+        }
+
+        // Even a conflict goes to the deciding shard, which knows whether an earlier attempt has committed.
+        return round.IsAnswered && Result is null ? SendCommit(checkedReads) : null;
+    }
+
     /// <summary>Whether this reply ends the transaction. A refused fencing token does not end one that has a request
     /// ID, because an earlier attempt may have committed while the token was valid, which only the deciding shard
     /// knows.</summary>
@@ -386,16 +419,29 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     /// <summary>Builds the commit for the deciding shard. If the fencing token was refused, the step only asks for an
     /// abort, which still returns the stored reply of an earlier attempt that committed.</summary>
-    private TransactionStep BeginDecision(int prepared, bool isLockLost)
+    /// <returns>Null if the transaction's lookups are checked first.</returns>
+    private TransactionStep? BeginDecision(int prepared, bool isLockLost)
     {
-        state = new Deciding(prepared, isLockLost);
         if (isLockLost)
         {
+            state = new Deciding(prepared, isLockLost);
             return WithCommitRequestId(
                 new TransactionStep(Decider.Key, StepKind.Commit, Attempt) { Decision = Decision.Abort });
         }
 
-        var found = CombineResults(Participants.Select(part => part.Result));
+        if (Checks is [] || Participants.Any(part => part.Result!.Conflict is not null))
+        {
+            return SendCommit(checkedReads: null);
+        }
+
+        BeginChecks().ForEach(PendingParts.Enqueue);
+        return null;
+    }
+
+    private TransactionStep SendCommit(StepResult? checkedReads)
+    {
+        state = new Deciding(ParticipantCount, IsLockLost: false);
+        var found = CombineResults(Participants.Select(part => part.Result).Append(checkedReads));
         return WithCommitRequestId(Commit(found) with { Found = found.Encode() });
     }
 

@@ -10,7 +10,7 @@ internal static class TransactionRules
     public static Rejected? Refusal(Transaction transaction)
     {
         if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault
-            || transaction.If.Length + transaction.Then.Length + transaction.Else.Length == 0)
+            || transaction is { If: [], Then: [], Else: [], Reads: [] })
         {
             return Malformed(
                 "the transaction is empty; it needs a comparison or an operation, and unused lists must be empty, "
@@ -18,6 +18,7 @@ internal static class TransactionRules
         }
 
         var count = transaction.If.Length + transaction.Then.Length + transaction.Else.Length;
+        count = Math.Max(count, transaction.Reads.Length);
         if (count > Transaction.OperationsMax)
         {
             return new(RejectReason.BatchBounds, $"the transaction has {count} comparisons and operations, at most {Transaction.OperationsMax} are allowed; nothing was done");

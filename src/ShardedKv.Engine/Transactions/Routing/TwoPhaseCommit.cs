@@ -1,7 +1,9 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Transactions;
@@ -43,9 +45,25 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     protected KvReply? Result { get; set; }
 
+    /// <summary>What each attempt has to ask before it commits, apart from its own ID.</summary>
+    protected CheckReads[] Checks { get; private set; } = [];
+
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         Parts.AddRange(TransactionPart.Split(transaction, configuration, hashing));
+        if (!transaction.Reads.IsEmpty)
+        {
+            // All keys have to be locked before the reads are checked, so a part without any makes the decision.
+            Parts.Add(new(transaction, transaction.Key));
+            Checks =
+            [
+                .. from reads in transaction.Reads
+                   let shards = RangeShards.Of(reads.Keys.Values, configuration, hashing)
+                   from some in ScanCoordinator.ByGroups(shards, configuration)
+                   select new CheckReads(reads, default, [.. some.Select(shard => shard.Range)]),
+            ];
+        }
+
         return FirstSteps();
     }
 
@@ -79,7 +97,9 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         var conflict = known.Min(result => result.ConflictIndex ?? FirstComparisonOf(result.Conflict));
         return new StepResult(Decision.None)
         {
-            Conflict = conflict is { } place ? transaction.If[place].Key : null,
+            Conflict = conflict is not { } place ? null
+                : place < transaction.If.Length ? transaction.If[place].Key
+                : transaction.Key,
             ConflictIndex = conflict,
             ThenRefused = known.Find(result => result.ThenRefused is not null)?.ThenRefused,
             ElseRefused = known.Find(result => result.ElseRefused is not null)?.ElseRefused,
