@@ -97,6 +97,19 @@ public abstract class CollectionIsolationTests(IKvStore? real = null)
     }
 
     [Fact]
+    public async Task Below_the_feature_level_a_transaction_with_a_lookup_commits_unchecked()
+    {
+        var store = new LevelStore(_store) { Level = FeatureLevels.Lookups - 1 };
+        var reads = 0;
+        store.After = request => Task.FromResult(reads += (request as Transaction)?.Reads.Length ?? 0);
+
+        await store.TransactAsync(async transaction =>
+            await _seats.PutAsync(transaction, "a", new("red", (int)await ReadAsync(transaction, "count"))));
+
+        Assert.Equal((0, 1), (reads, await _seats.CountAsync(_store)));
+    }
+
+    [Fact]
     public async Task A_transaction_is_repeated_if_more_has_changed_than_the_shards_remember()
     {
         var (seats, attempts) = (new KvCollection<Seat>($"{{{_seats.Name}}}", ByRoom), 0);

@@ -91,8 +91,9 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
     /// <inheritdoc cref="KvTransaction.BeginRangeAsync"/>
     /// <returns>Null outside of transactions.</returns>
-    public async ValueTask<RangeProgress?> BeginRangeAsync(bool isCount) =>
-        transaction is null ? null : await transaction.BeginRangeAsync(Keys, isCount).ConfigureAwait(false);
+    public async ValueTask<RangeProgress?> BeginRangeAsync(bool isCount) => transaction is null
+        ? null
+        : await transaction.BeginRangeAsync(Keys, isCount, Store.Known.Level).ConfigureAwait(false);
 
     /// <summary>What a value holds for the transaction, given what the store has.</summary>
     public Found? SeenOf(Key id, Found stored) => transaction is null ? stored : Seen(Keys.Value(id.Span), stored);

@@ -180,12 +180,12 @@ public sealed class KvTransaction
 
     /// <summary>Notes a lookup, a listing or a count, which the commit then checks. Await it before that read begins.
     /// </summary>
-    internal Task<RangeProgress> BeginRangeAsync(CollectionKeys keys, bool isCount)
+    internal Task<RangeProgress> BeginRangeAsync(CollectionKeys keys, bool isCount, LevelWatch level)
     {
         lock (_lock)
         {
             CheckOpen();
-            _ranges ??= new(_store);
+            _ranges ??= new(_store, level);
         }
 
         return _ranges.BeginAsync(keys, isCount, _cancellation);
@@ -331,7 +331,7 @@ public sealed class KvTransaction
         }
         catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.FeatureLevel && !RangesRead.IsEmpty)
         {
-            StoreKnowledge.Of(_store.Whole).Level.Refused();
+            _ranges!.Level.Refused();
             return false;
         }
     }

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 
-namespace ShardedKv.Core.Collections;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>How far one lookup, listing or count of a transaction has come. Until it is told, it stands for the whole
 /// collection.</summary>
@@ -36,13 +36,16 @@ internal sealed class RangeProgress(bool isCount)
 /// <summary>Collects the lookups, listings and counts of one attempt of a transaction. The class is thread-safe.
 /// </summary>
 /// <param name="view">The transaction's store. A projection's handler may read through another one.</param>
-internal sealed class TransactionRanges(KvStore view)
+/// <param name="level">Knows whether the cluster can check reads.</param>
+internal sealed class TransactionRanges(KvStore view, LevelWatch level)
 {
     /// <summary>If the reads of a collection take more bytes, the whole collection counts as read.</summary>
     private const int BytesMax = 256 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, (Task<SessionToken?> Since, List<RangeProgress> Ranges)> _collections = [];
+
+    public LevelWatch Level => level;
 
     /// <summary>No ID has the byte that ends a name, so it reads nothing, and waits for no lock.</summary>
     public static Scan ScanOfRevisions(CollectionKeys keys) =>
@@ -57,7 +60,7 @@ internal sealed class TransactionRanges(KvStore view)
         {
             if (!_collections.TryGetValue(keys.Name, out known) || known.Since.IsFaulted)
             {
-                known = _collections[keys.Name] = (RevisionsAsync(new(view, keys), cancellation), []);
+                known = _collections[keys.Name] = (RevisionsAsync(keys, cancellation), []);
             }
 
             known.Ranges.Add(range);
@@ -90,15 +93,15 @@ internal sealed class TransactionRanges(KvStore view)
             : new(keys, since, [RangeRead.OfIds(FieldRanges.Everything, isCount: false)]);
 
     /// <returns>Null if the cluster cannot check reads yet.</returns>
-    private static async Task<SessionToken?> RevisionsAsync(CollectionStore store, CancellationToken cancellation)
+    private async Task<SessionToken?> RevisionsAsync(CollectionKeys keys, CancellationToken cancellation)
     {
-        if (await store.IsBelowLookupsAsync(cancellation).ConfigureAwait(false))
+        if (await level.IsKnownToBeBelowAsync(view, cancellation).ConfigureAwait(false))
         {
             return null;
         }
 
         var reply =
-            (Scanned)await store.Whole.SendAsync(ScanOfRevisions(store.Keys), cancellation).ConfigureAwait(false);
+            (Scanned)await view.WithoutPrefix().SendAsync(ScanOfRevisions(keys), cancellation).ConfigureAwait(false);
         return reply.Seen.With(reply.Mark);
     }
 }
