@@ -202,7 +202,7 @@ internal static class FeatureLevels
 
     /// <summary>A lookup in a collection is a request of its own, with conditions on several indexes. A put of a
     /// collection's value can name the revision that it replaces, and a restore the one that it follows. A
-    /// transaction can have its lookups checked.</summary>
+    /// transaction can have its lookups checked, and its commit can apply the parts of several shards.</summary>
     internal const int Lookups = 58;
 
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it

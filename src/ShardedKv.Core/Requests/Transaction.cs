@@ -19,9 +19,10 @@ namespace ShardedKv.Core.Requests;
 /// that you read (<see cref="IfRevision"/>).
 /// </para>
 /// <para>
-/// A transaction within one shard is one log entry. Across n shards it takes three rounds of replication and 2n log
-/// entries, or between distant nodes two rounds and 3n entries, and more if its keys are contended. It locks its keys
-/// meanwhile. Keys with the same text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
+/// A transaction whose shards are in one group is usually one log entry. Across groups, n shards take three rounds of
+/// replication and up to 2n log entries, or between distant nodes two rounds and 3n entries, and more if its keys are
+/// contended. It locks its keys meanwhile.
+/// Keys with the same text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
 /// </para>
 /// <para>
 /// With a <see cref="KvWrite.Id"/>, an unchanged retry within <see cref="StoreLimits.SessionLifetime"/> is applied at

@@ -29,7 +29,9 @@ internal static class LoggedFootprint
 
     /// <summary>The operations of a batch or a transaction's step.</summary>
     public static IEnumerable<RequestView> PartsOf(in RequestView request) =>
-        BatchOf(request) ?? request.Step?.Operations ?? [];
+        request.Step is { Joined.Count: > 0 } step
+            ? step.Joined.Append(step).SelectMany(part => part.Operations)
+            : BatchOf(request) ?? request.Step?.Operations ?? [];
 
     /// <summary>The keys that the request compares, reads or writes. The name of a lock does not count as a
     /// key.</summary>
@@ -37,6 +39,8 @@ internal static class LoggedFootprint
         ? [request.Key]
         : request.Kind == RequestKind.WriteEntities
         ? WriteEntities.KeysOf(request.Key, request.Value).Select(static key => (ReadOnlyMemory<byte>)key)
+        : request.Step is { Joined.Count: > 0 } step
+        ? step.Joined.Append(step).SelectMany(part => part.PartKeys)
         : BatchOf(request)?.Select(operation => operation.Key)
             ?? request.Step?.PartKeys
             ?? PutsOf(request)?.Select(part => part.Key)

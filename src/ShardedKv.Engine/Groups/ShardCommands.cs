@@ -14,7 +14,9 @@ internal static class ShardCommands
     public static KvReply Apply(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
         var time = shard.TimeAt(state.LogTime);
-        if (TransactionWrites.IsBlockedByLock(command.Request, shard)
+        var joined =
+            command.Request.Step is { Joined.Count: > 0 } step ? new JoinedCommit(step, shard, state) : null;
+        if ((joined?.MustWait ?? TransactionWrites.IsBlockedByLock(command.Request, shard))
             || ParallelCommitRules.IsIdReserved(command, shard))
         {
             // A retry of a write that was applied need not wait for its keys.
@@ -24,14 +26,19 @@ internal static class ShardCommands
 
         state.ShardGenerations.Touch(shard);
         if ((shard.Sessions(scope).Check(command, time, state.Limits, scope.Level)
+            ?? (joined?.IsRevoked(command, scope) == true ? Rejections.Revoked : null)
             ?? TransientReply(command, shard, state, scope)) is { } judged)
         {
             return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
         }
 
-        var reply = command.TokenCheck == TokenCheck.Refuted
-            ? StoredReply.Rejected(RejectReason.LockLost)
-            : ShardRules.Apply(command.Request, shard, time, state.Limits, scope);
+        if ((command.TokenCheck == TokenCheck.Refuted ? StoredReply.Rejected(RejectReason.LockLost)
+            : joined is not null ? joined.Apply(command.Request.Key, shard, scope)
+            : ShardRules.Apply(command.Request, shard, time, state.Limits, scope)) is not { } reply)
+        {
+            return new StepDone((long)Decision.Abort, default).At(shard.Shard, shard.Revision, time);
+        }
+
         scope.CountCopy(reply.Value.Length);
         shard.Sessions(scope).Remember(command, reply, state.Limits, scope.Level);
 

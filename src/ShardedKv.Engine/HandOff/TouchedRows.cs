@@ -34,13 +34,15 @@ internal static class TouchedRows
         return touched;
     }
 
-    /// <summary>Adds all keys of a request without checking their shard. A request has no effect unless all its keys
-    /// are in the shard of the first.</summary>
-    private static void AddKeys(in RequestView request, SortedSet<byte[]> touched)
+    private static void AddKeys(
+        in RequestView request, RoutingRange range, KeyHashing hashing, SortedSet<byte[]> touched)
     {
         foreach (var key in LoggedFootprint.KeysOf(request))
         {
-            touched.Add(StoreKeys.ValueRowOf(key.Span));
+            if (range.Contains(RoutingKey.Of(key.Span, hashing)))
+            {
+                touched.Add(StoreKeys.ValueRowOf(key.Span));
+            }
         }
     }
 
@@ -90,8 +92,13 @@ internal static class TouchedRows
                 }
 
                 AddLocks(command.Write.Request, touched);
-                AddKeys(command.Write.Request, touched);
+                AddKeys(command.Write.Request, range, hashing, touched);
                 AddTransaction(command.Write.Request, touched);
+            }
+            else if (command.Write.Request.Step is { Joined.Count: > 0 })
+            {
+                // No other request has an effect outside the shard of its first key.
+                AddKeys(command.Write.Request, range, hashing, touched);
             }
         }
         else if (command.Kind == GroupCommandKind.Restore && command.Restore.Shard == shard)

@@ -40,13 +40,14 @@ internal static class ReserveRules
         // Whether the new TTL is shorter than the old one is not known until the entry is applied.
         { Takes: OperandKinds.Expiry } when request.ExpiresAfter > 0 => ReserveLevel.Ample,
         _ when LoggedFootprint.BatchOf(request) is { } operations => OfAll(operations),
-        _ when request.Step is { } step => Of(step),
+
+        // A transaction that has begun must be able to end, or its keys would stay locked against deletes.
+        _ when request.Step is { } step =>
+            step.Kind is StepKind.Commit or StepKind.Prepare
+                ? OfAll(LoggedFootprint.PartsOf(request))
+                : ReserveLevel.Low,
         _ => IsOfCleaner(request) ? ReserveLevel.Low : null,
     };
-
-    // A transaction that has begun must be able to end, or its keys would stay locked against deletes.
-    private static ReserveLevel? Of(StepView step) =>
-        step.Kind is StepKind.Commit or StepKind.Prepare ? OfAll(step.Operations) : ReserveLevel.Low;
 
     private static ReserveLevel? OfAll(IEnumerable<RequestView> operations)
     {

@@ -21,7 +21,10 @@ internal sealed class CoordinatorRunner<TClient>(
 
     /// <returns>Null if one shard answers the request in one step.</returns>
     public Coordinator? CoordinatorOf(KvRequest request) =>
-        RequestPlans.CoordinatorOf(request, newId, options.CommitsInParallel(caller.Links));
+        RequestPlans.CoordinatorOf(
+            request, newId, options.CommitsInParallel(caller.Links),
+            joins: request is Transaction && routes.Meta.FeatureLevel >= FeatureLevels.Lookups
+                && options.LeaseStatus?.Invoke().Unrevoked.IsEmpty != false);
 
     public bool HasCapacityFor(KvRequest request, Coordinator coordinator) => !coordinator.IsScan
         || ScansOf(RequestGroups.Only(request, routes)) < options.ScansMaxOver(routes.Configuration.Shards.Length);

@@ -32,14 +32,16 @@ internal static class RequestPlans
 
     /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
     /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
+    /// <param name="joins">As <see cref="TransactionCoordinator.MayJoin"/>.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
     public static Coordinator? CoordinatorOf(
-        KvRequest request, Func<SessionId> newId, bool inTwoRounds = false) => request switch
+        KvRequest request, Func<SessionId> newId, bool inTwoRounds = false, bool joins = false) => request switch
         {
             Transaction transaction => new TransactionCoordinator(transaction, newId)
             {
                 MayPrepareInParallel = true,
                 MayCommitInParallel = inTwoRounds,
+                MayJoin = joins,
             },
             UnfinishedTransaction left => new TransactionRecovery(left),
             Lookup lookup => new LookupCoordinator(lookup, isScan: false),

@@ -5,6 +5,7 @@ using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Network;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
@@ -36,6 +37,10 @@ internal sealed class ShardCaller<TClient>(
     public const long DeferredMillisecondsMax = 50;
 
     private const int RedirectsMax = 3;
+
+    /// <summary>A commit with joined parts waits for locks for about a tenth of a second, which is before its leader
+    /// would reserve keys for it. Reservations in several shards could deadlock.</summary>
+    private const int JoinedAttemptsMax = 4;
 
     /// <summary>The deferred writes, which wait to be sent with another write to their group.</summary>
     private readonly Dictionary<GroupId, List<PendingRequest<TClient>>> _deferred = [];
@@ -127,6 +132,10 @@ internal sealed class ShardCaller<TClient>(
                 break;
             case TokenUnknown when request.Request.Holding is { } token:
                 ConfirmToken(request, token, now);
+                break;
+            case KeyLocked when request.Attempts >= JoinedAttemptsMax
+                && request.Request is TransactionStep { Joined: [_, ..], GivesUp: false }:
+                GiveUpJoining(request, now);
                 break;
             case OutOfOrder:
                 request.Predecessor?.Successor = request;
@@ -335,6 +344,15 @@ internal sealed class ShardCaller<TClient>(
         request.Attempts = 0;
         sessions.DiscardSession(request);
         Attempt(request, now);
+    }
+
+    /// <summary>Sends the commit again under the same stamp, so that at most one of its copies takes effect.</summary>
+    private void GiveUpJoining(PendingRequest<TClient> commit, MonotonicTime now)
+    {
+        commit.Request = (TransactionStep)commit.Request with { GivesUp = true };
+        commit.Bytes = CommandCodec.Encode(
+            CommandCodec.Decode(commit.Bytes) with { Request = commit.Request, Level = CommandLevel.Of(commit.Bytes) });
+        Attempt(commit, now);
     }
 
     /// <summary>Holds a write back while the lock's shard is asked whether the fencing token is its holder's, and then

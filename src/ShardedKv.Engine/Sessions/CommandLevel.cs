@@ -66,6 +66,7 @@ internal static class CommandLevel
         var level = Math.Max(request.Type.FeatureLevel, request switch
         {
             { Label: not null } => FeatureLevels.Operators,
+            { Step.Joined.Count: > 0 } => FeatureLevels.Lookups,
             _ when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
             { Holding: not null } => FeatureLevels.Locks,
             { ExpiresAfter: not 0 } => FeatureLevels.Expiry,

@@ -15,14 +15,15 @@ internal static class TransactionJson
     /// <summary>Room for the largest transaction with all of its bytes in base64url, or most of them escaped.</summary>
     public const int TextBytesMax = 4 * Transaction.BytesMax;
 
+    private const string ReadsField = "reads64";
+
     private const string Form =
         "a transaction must be an object such as "
         + "{\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],"
         + "\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],"
         + "\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}";
 
-    private static readonly string[] Lists =
-        [.. ContractJson.Types.TransactionDocument.Properties.Select(member => member.Name)];
+    private static readonly string[] Lists = ["if", "then", "else"];
 
     private static readonly DocumentReader<ComparisonDocument> Comparisons =
         new(ContractJson.Types.ComparisonDocument, "a comparison");
@@ -92,7 +93,8 @@ internal static class TransactionJson
             throw new FormatException($"The JSON is not an object: {Form}.");
         }
 
-        if (root.EnumerateObject().Select(member => member.Name).Except(Lists).FirstOrDefault() is { } other)
+        if (root.EnumerateObject().Select(member => member.Name).Except([.. Lists, ReadsField]).FirstOrDefault()
+            is { } other)
         {
             throw new FormatException(
                 $"The transaction has the unknown field '{Excerpt(other)}'; the valid fields are {Listed(Lists)}.");
@@ -103,7 +105,7 @@ internal static class TransactionJson
             List(root, "then", "operation", operation),
             List(root, "else", "operation", operation))
         {
-            Reads = root.TryGetProperty("reads64", out var reads) ? ReadsOf(reads) : [],
+            Reads = root.TryGetProperty(ReadsField, out var reads) ? ReadsOf(reads) : [],
         };
     }
 

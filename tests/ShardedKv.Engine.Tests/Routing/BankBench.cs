@@ -28,14 +28,20 @@ internal sealed class BankBench
     private MetaState _meta;
     private long _time;
 
-    public BankBench(int seed = 0, int regions = 1, int shards = 8, StoreLimits? limits = null, int level = FeatureLevels.Known)
+    /// <param name="isOneGroup">Otherwise the regions take each shard for one of another group, so a transaction
+    /// prepares all but its last.</param>
+    public BankBench(
+        int seed = 0, int regions = 1, int shards = 8, StoreLimits? limits = null, int level = FeatureLevels.Known,
+        bool isOneGroup = false)
     {
         _random = new Random(seed);
         Group = GroupUnderTest.Serving(limits, shards);
-        var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
+        var configuration = GroupUnderTest.Configuration(1, shards, isOneGroup ? 1 : shards);
+        var placements = configuration.Shards.Select(shard => shard.Group).Distinct().ToImmutableSortedDictionary(
+            group => group, group => new Placement(group, 1, [new(new(group.Value), new NodeName("n1"), default)]));
         _meta = new MetaState(
             new ClusterId(new Guid(1, 0, 0, new byte[8])), limits ?? new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
-            [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3)
+            [configuration], placements, 1, "test", shards + 1, shards + 2)
         {
             FeatureLevel = level,
         };

@@ -25,6 +25,12 @@ internal sealed class TransactionCheck(ReferenceStore reference)
             reference.End(shard, step.Key, now);
         }
 
+        // A part has no mark if nothing was ever written to its shard.
+        foreach (var (part, joined) in step.Joined.Zip(result.Joined).Where(pair => pair.Second.Mark is not null))
+        {
+            Do(part with { Key = part.PartKeys.First() }, joined, joined.Mark, joined.Mark!.Value.Shard, index, now);
+        }
+
         switch (step.Kind)
         {
             case StepKind.Prepare when result.Decision == Decision.None:

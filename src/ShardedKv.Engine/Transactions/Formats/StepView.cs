@@ -21,6 +21,12 @@ internal sealed class StepView
     /// <summary>See <see cref="TransactionStep.Keys"/>.</summary>
     public List<ReadOnlyMemory<byte>> Keys { get; } = [];
 
+    /// <summary>See <see cref="TransactionStep.Joined"/>. The other members of this view do not include them.</summary>
+    public IReadOnlyList<StepView> Joined { get; set; } = [];
+
+    /// <summary>See <see cref="TransactionStep.GivesUp"/>.</summary>
+    public bool GivesUp { get; set; }
+
     public Decision Decision { get; set; }
 
     public bool ThenIsRefused { get; set; }

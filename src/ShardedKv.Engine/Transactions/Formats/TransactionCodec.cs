@@ -16,7 +16,14 @@ internal static class TransactionCodec
     private const int ThenField = 4;
     private const int ElseField = 5;
     private const int KeysField = 6;
-    private const int ReadsField = 15;
+
+    /// <summary>It is the last number whose tag takes one byte, so it holds a message with the following three.
+    /// </summary>
+    private const int MoreField = 15;
+
+    private const int ReadsField = 1;
+    private const int JoinedField = 2;
+    private const int GivesUpField = 3;
 
     /// <summary>Represents a whole transaction as a commit step with an empty attempt ID, which is how it is
     /// encoded.</summary>
@@ -47,12 +54,7 @@ internal static class TransactionCodec
             bytes += WireWriter.SizeOfMessage(key.Memory.Length);
         }
 
-        foreach (var reads in step.Reads)
-        {
-            bytes += WireWriter.SizeOfBytes(reads.Encoded.Length);
-        }
-
-        return bytes + SizeOf(step.Then) + SizeOf(step.Else);
+        return bytes + SizeOf(step.Then) + SizeOf(step.Else) + WireWriter.SizeOfBytes(SizeOfMore(step));
     }
 
     public static void Write(ref WireWriter writer, TransactionStep step)
@@ -92,15 +94,16 @@ internal static class TransactionCodec
             writer.Id(14, digest);
         }
 
-        foreach (var reads in step.Reads)
+        if (SizeOfMore(step) is > 0 and var more)
         {
-            writer.Bytes(ReadsField, reads.Encoded);
+            writer.Message(MoreField, more);
+            WriteMore(ref writer, step);
         }
     }
 
     /// <summary>Decodes a step. Its keys and values are slices of <paramref name="value"/>.</summary>
     /// <returns>The step, or null if it is malformed or of a kind that this version does not know.</returns>
-    public static StepView? Read(ReadOnlyMemory<byte> value)
+    public static StepView? Read(ReadOnlyMemory<byte> value, bool mayHaveJoined = true)
     {
         try
         {
@@ -154,6 +157,11 @@ internal static class TransactionCodec
                     case 14:
                         digest = reader.ReadId(type);
                         break;
+                    case MoreField when mayHaveJoined:
+                        var more = reader.ReadBytes(type);
+                        step.GivesUp = new WireFields(more).Flag(GivesUpField);
+                        step.Joined = WireReader.ReadAll(more, JoinedField, JoinedOf, Transaction.OperationsMax);
+                        break;
                     default:
                         reader.Skip(type);
                         break;
@@ -165,6 +173,7 @@ internal static class TransactionCodec
             step.Reserved = id == default ? null : new ReservedId(new RequestId(id), digest);
             return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask
                 && decision is >= 0 and <= (long)Decision.Abort
+                && (step.Joined.Count == 0 || step is { Kind: StepKind.Commit, IsAttempt: true })
                 && step.If.TrueForAll(RequestCodec.IsComparison)
                 && step.Then.TrueForAll(IsOperation) && step.Else.TrueForAll(IsOperation)
                 ? step
@@ -181,26 +190,54 @@ internal static class TransactionCodec
     public static KvWrite Decode(Key key, ReadOnlyMemory<byte> value)
     {
         var view = Read(value) ?? throw new CoreFormatException("the bytes are not a valid transaction");
-        var step = new TransactionStep(key, view.Kind, view.Transaction)
-        {
-            If = [.. view.If.Select(compare => new Compare(Key.Of(compare.Key), compare.Condition.ToCondition()))],
-            Then = [.. view.Then.Select(operation => operation.ToRequest())],
-            Else = [.. view.Else.Select(operation => operation.ToRequest())],
-            Keys = [.. view.Keys.Select(Key.Of)],
-            Decision = view.Decision,
-            ThenIsRefused = view.ThenIsRefused,
-            ElseIsRefused = view.ElseIsRefused,
-            IsAttempt = view.IsAttempt,
-            IsParallel = view.IsParallel,
-            Reserved = view.Reserved,
-            Found = view.Found,
-        };
+        var (step, more) = (StepOf(key, view), new WireFields(value).Bytes(MoreField));
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default
             ? new Transaction(step.If, step.Then, step.Else)
             {
-                Reads = [.. WireReader.ReadAll(value, ReadsField, CollectionReads.Decode, Transaction.OperationsMax)],
+                Reads = [.. WireReader.ReadAll(more, ReadsField, CollectionReads.Decode, Transaction.OperationsMax)],
             }
             : step;
+    }
+
+    private static TransactionStep StepOf(Key key, StepView view) => new(key, view.Kind, view.Transaction)
+    {
+        If = [.. view.If.Select(compare => new Compare(Key.Of(compare.Key), compare.Condition.ToCondition()))],
+        Then = [.. view.Then.Select(operation => operation.ToRequest())],
+        Else = [.. view.Else.Select(operation => operation.ToRequest())],
+        Keys = [.. view.Keys.Select(Key.Of)],
+        Decision = view.Decision,
+        ThenIsRefused = view.ThenIsRefused,
+        ElseIsRefused = view.ElseIsRefused,
+        IsAttempt = view.IsAttempt,
+        IsParallel = view.IsParallel,
+        Reserved = view.Reserved,
+        Found = view.Found,
+        Joined = [.. view.Joined.Select(part => StepOf(key, part))],
+        GivesUp = view.GivesUp,
+    };
+
+    private static StepView JoinedOf(ReadOnlyMemory<byte> part) =>
+        Read(part, mayHaveJoined: false) ?? throw new CoreFormatException("a joined part is malformed");
+
+    private static int SizeOfMore(TransactionStep step) =>
+        step.Reads.Sum(static reads => WireWriter.SizeOfBytes(reads.Encoded.Length))
+        + step.Joined.Sum(static part => WireWriter.SizeOfMessage(SizeOf(part)))
+        + WireWriter.SizeOfNumber(step.GivesUp ? 1 : 0);
+
+    private static void WriteMore(ref WireWriter writer, TransactionStep step)
+    {
+        foreach (var reads in step.Reads)
+        {
+            writer.Bytes(ReadsField, reads.Encoded);
+        }
+
+        foreach (var part in step.Joined)
+        {
+            writer.Message(JoinedField, SizeOf(part));
+            Write(ref writer, part);
+        }
+
+        writer.Number(GivesUpField, step.GivesUp ? 1 : 0);
     }
 
     private static int SizeOf(ImmutableArray<KvRequest> operations)

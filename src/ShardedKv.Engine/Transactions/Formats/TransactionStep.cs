@@ -58,6 +58,13 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
 
     public ImmutableArray<KvRequest> Else { get; init; } = [];
 
+    /// <summary>In a commit, the parts of other shards of the same group, which it applies too.</summary>
+    public ImmutableArray<TransactionStep> Joined { get; init; } = [];
+
+    /// <summary>Whether a commit with <see cref="Joined"/> parts aborts its attempt if it finds a key locked. The
+    /// sender sets it after some waiting, because the keys of several shards may never be free all at once.</summary>
+    public bool GivesUp { get; init; }
+
     /// <summary>Only the step that encodes a whole transaction has them. No shard gets that one.</summary>
     public ImmutableArray<CollectionReads> Reads { get; init; } = [];
 
@@ -110,12 +117,15 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
 
     internal override Guid? RetryDigest => TransactionDigest;
 
-    internal override IEnumerable<KvRequest> Parts => Then.Concat(Else);
+    internal override IEnumerable<KvRequest> Parts =>
+        Then.Concat(Else).Concat(Joined.SelectMany(part => part.Parts));
 
     internal override IEnumerable<Touch> OwnFootprint =>
-        If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint);
+        If.Concat(Joined.SelectMany(part => part.If)).Select(compare => Touch.OfKey(compare.Key, Access.Read))
+            .Concat(base.OwnFootprint);
 
-    internal override int NeededLevel => IsParallel || Reserved is not null ? FeatureLevels.ParallelCommits
+    internal override int NeededLevel => !Joined.IsEmpty ? FeatureLevels.Lookups
+        : IsParallel || Reserved is not null ? FeatureLevels.ParallelCommits
         : IsAttempt ? FeatureLevels.TransactionAttempts
         : 0;
 

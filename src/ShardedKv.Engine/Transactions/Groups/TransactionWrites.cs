@@ -18,6 +18,8 @@ namespace ShardedKv.Engine.Transactions;
 /// <para>If the coordinator fails, recovery asks the deciding shard for the outcome of each prepared part
 /// (<see cref="StepKind.QueryOutcome"/>). If that shard has not decided yet, it records an abort, and keeps it for as
 /// long as a late commit could arrive (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
+/// <para>The shards just before the last one need no prepare if they are in its group (<see cref="JoinedCommit"/>).
+/// </para>
 /// <para>In a parallel commit the last shard prepares too, and every shard may decide
 /// (<see cref="ParallelCommitRules"/>).</para>
 /// </remarks>
@@ -114,6 +116,35 @@ internal static class TransactionWrites
         return new StepResult(decision) { Replies = replies, ThenRefused = refused };
     }
 
+    /// <summary>Records a commit's decision. Unless it is an abort, the prepared shards have to confirm it.</summary>
+    public static void Decide(
+        StepView commit, ReadOnlyMemory<byte> key, Decision decision, ShardGeneration shard, LogTime time,
+        ApplyScope scope)
+    {
+        var waiting = decision == Decision.Abort
+            ? []
+            : commit.Keys.ConvertAll(other => (ReadOnlyMemory<byte>)other.ToArray());
+        shard.Transactions.Decide(commit.Transaction, new(time, key.ToArray(), decision, waiting), scope);
+    }
+
+    /// <returns>A result that names the first failed comparison, if there is one.</returns>
+    public static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        foreach (var (place, compare) in step.If.Index())
+        {
+            var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
+            ExpiryRules.Remove(stored, shard, time, scope);
+            var isThere = scope.TryGet(stored, out var row);
+            if (!KeyRules.Holds(compare.Condition, isThere, row, shard, scope.Level))
+            {
+                var key = Key.Of(compare.Key.ToArray());
+                return new StepResult(Decision.None) { Conflict = key, ConflictIndex = step.IsAttempt ? place : null };
+            }
+        }
+
+        return new StepResult(Decision.None);
+    }
+
     private static StepResult Commit(
         StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits,
         ApplyScope scope)
@@ -141,8 +172,7 @@ internal static class TransactionWrites
 
         if (step.Keys.Count > 0)
         {
-            List<ReadOnlyMemory<byte>> waiting = [.. step.Keys.Select(other => (ReadOnlyMemory<byte>)other.ToArray())];
-            shard.Transactions.Decide(step.Transaction, new(time, key.ToArray(), decision, waiting), scope);
+            Decide(step, key, decision, shard, time, scope);
         }
 
         return compared with { Decision = decision, Replies = replies };
@@ -278,24 +308,6 @@ internal static class TransactionWrites
         }
 
         return found;
-    }
-
-    /// <returns>A result that names the first failed comparison, if there is one.</returns>
-    private static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
-    {
-        foreach (var (place, compare) in step.If.Index())
-        {
-            var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
-            ExpiryRules.Remove(stored, shard, time, scope);
-            var isThere = scope.TryGet(stored, out var row);
-            if (!KeyRules.Holds(compare.Condition, isThere, row, shard, scope.Level))
-            {
-                var key = Key.Of(compare.Key.ToArray());
-                return new StepResult(Decision.None) { Conflict = key, ConflictIndex = step.IsAttempt ? place : null };
-            }
-        }
-
-        return new StepResult(Decision.None);
     }
 
     /// <summary>Makes a trial run of the operations, and leaves the shard unchanged.</summary>

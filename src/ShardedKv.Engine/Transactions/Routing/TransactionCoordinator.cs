@@ -60,16 +60,19 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// <summary>Whether the first attempt may be a <see cref="ParallelCommit"/>.</summary>
     public bool MayCommitInParallel { get; init; }
 
-    public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
+    /// <summary>Whether the parts just before the last may go with the commit, if they are in its group. Earlier parts
+    /// of that group are prepared all the same, because the commit must not wait in a shard before one that is locked.
+    /// </summary>
+    public bool MayJoin { get; init; }
 
-    private int ParticipantCount => Parts.Count - 1;
+    public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
 
     /// <summary>The request ID of the commit. Commits below <see cref="FeatureLevels.TransactionAttempts"/> had the
     /// same ID, so a retry of such a transaction is refused. It is null if <see cref="digest"/> is null.</summary>
     private ReservedId? CommitRequestId =>
         field ??= digest is { } own ? new(SessionStamp.StepId(baseId, (int)StepKind.Commit), own.Value) : null;
 
-    private LockingPlan Plan => field ??= new(ParticipantCount, Links, TimeAllowed);
+    private LockingPlan Plan => field ??= new(Parts.Count - 1, Links, TimeAllowed);
 
     protected override IReadOnlyList<KvRequest> FirstSteps()
     {
@@ -86,7 +89,17 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         }
 
         digest = Transaction.Id is null ? null : SessionStamp.DigestOf(Transaction);
-        var claims = digest is not null && Decider.Key != Transaction.Key;
+
+        // A numbered write has a random ID, which no other transaction can have.
+        var claims = digest is not null && Transaction.Number is null && Decider.Key != Transaction.Key;
+        JoinedCount = CountJoinable();
+        if (ParticipantCount == 0)
+        {
+            (Attempt, FailsFastOnLock) = (newId().Value, Transaction.GivesWay);
+            state = new AwaitingClaim(Prepared: 0, IsLockLost: false);
+            return [claims ? Claim() : SendCommit(checkedReads: null)];
+        }
+
         if (Plan.UsesGates)
         {
             owesClaim = claims;
@@ -94,7 +107,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         }
 
         var inTwoRounds = MayCommitInParallel && Parts.Count <= ParallelCommit.PartsMax && Checks is [];
-        if (MayPrepareInParallel && (Parts.Count > 2 || inTwoRounds || Transaction.GivesWay)
+        JoinedCount = inTwoRounds ? 0 : JoinedCount;
+        if (MayPrepareInParallel && (ParticipantCount > 1 || inTwoRounds || Transaction.GivesWay)
             && Transaction.Holding is null)
         {
             (Attempt, FailsFastOnLock) = (newId().Value, Transaction.GivesWay);
@@ -132,6 +146,15 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     protected override TransactionStep Apply(TransactionPart part) =>
         state is CommittingInParallel(var commit) ? commit.Apply(part) : base.Apply(part);
+
+    /// <summary>Each shard checks a fencing token by itself, and checked reads need all keys locked.</summary>
+    private int CountJoinable()
+    {
+        var count = MayJoin && Transaction.Holding is null && Checks is []
+            ? Parts.Count - 2 - Parts.FindLastIndex(part => part.Group != Decider.Group)
+            : 0;
+        return count == Parts.Count - 1 || !Plan.UsesGates ? count : 0;
+    }
 
     private TransactionStep? HandleGateReply(PreparingGates gates, KvReply reply)
     {
@@ -459,8 +482,10 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         if (Parts.Count > 1 && commit.Attempt is null)
         {
-            // The attempt took so long that it was aborted at a participant's request.
+            // The attempt took so long that it was aborted at a participant's request, or its joined parts
+            // could not be applied together.
             Release(Participants);
+            JoinedCount = 0;
             return NewAttempt(isLockLost: deciding.IsLockLost);
         }
 
@@ -471,7 +496,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             Attempt = commit.Attempt!.Value;
         }
 
-        var found = CombineResults(commit.Found, commit);
+        var found = CombineResults([commit.Found, .. JoinedIn(commit).Select(joined => joined.Result), commit]);
         if (commit.Decision != Decision.Abort)
         {
             Committed(commit with { Conflict = found.Conflict });

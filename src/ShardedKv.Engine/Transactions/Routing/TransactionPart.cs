@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
@@ -16,6 +17,9 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
 
     /// <summary>The part's first key, by which its steps are routed.</summary>
     public Key Key => key;
+
+    /// <summary>The group that had the shard when the transaction began.</summary>
+    public GroupId Group { get; private init; }
 
     /// <summary>All keys that the part compares, reads or writes.</summary>
     public ImmutableArray<Key> Keys => [.. Step(StepKind.Prepare, default).PartKeys];
@@ -46,10 +50,10 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
         {
             foreach (var (place, key) in keys.Index())
             {
-                var shard = configuration.Find(RoutingKey.Of(key.Span, hashing))!.Shard;
-                if (!byShard.TryGetValue(shard, out var part))
+                var assignment = configuration.Find(RoutingKey.Of(key.Span, hashing))!;
+                if (!byShard.TryGetValue(assignment.Shard, out var part))
                 {
-                    byShard.Add(shard, part = new TransactionPart(transaction, key));
+                    byShard.Add(assignment.Shard, part = new(transaction, key) { Group = assignment.Group });
                 }
 
                 places(part).Add(place);
@@ -65,11 +69,11 @@ internal sealed class TransactionPart(Transaction transaction, Key key)
 
     /// <summary>Decodes the shard's reply, and converts the index of its failed comparison to an index in the whole
     /// transaction.</summary>
-    public StepResult Read(StepDone answer)
-    {
-        var result = StepResult.Of(answer);
-        return result.ConflictIndex is { } place ? result with { ConflictIndex = compares[place] } : result;
-    }
+    public StepResult Read(StepDone answer) => Read(StepResult.Of(answer));
+
+    /// <inheritdoc cref="Read(StepDone)"/>
+    public StepResult Read(StepResult result) =>
+        result.ConflictIndex is { } place ? result with { ConflictIndex = compares[place] } : result;
 
     /// <summary>The step that applies or drops the prepared part.</summary>
     public TransactionStep Resolve(Decision decision, Guid attempt) =>

@@ -38,7 +38,13 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected TransactionPart Decider => Parts[^1];
 
     /// <summary>The parts that are prepared before the decision.</summary>
-    protected IEnumerable<TransactionPart> Participants => Parts.Take(Parts.Count - 1);
+    protected IEnumerable<TransactionPart> Participants => Parts.Take(ParticipantCount);
+
+    protected int ParticipantCount => Parts.Count - 1 - JoinedCount;
+
+    /// <summary>The number of parts just before the last that the current attempt sends along with its commit.
+    /// </summary>
+    protected int JoinedCount { get; set; }
 
     /// <summary>The id under which the shards know the current attempt.</summary>
     protected Guid Attempt { get; set; }
@@ -113,6 +119,11 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected TransactionStep Commit(StepResult found) => Decider.Step(StepKind.Commit, Attempt) with
     {
         Keys = [.. Participants.Select(part => part.Key)],
+        Joined =
+        [
+            .. Parts[ParticipantCount..^1]
+                .Select(part => part.Step(StepKind.Commit, Attempt) with { IsAttempt = true }),
+        ],
         Decision = found.Conflict is null ? Decision.Then : Decision.Else,
         ThenIsRefused = found.ThenRefused is not null,
         ElseIsRefused = found.ElseRefused is not null,
@@ -160,8 +171,18 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected void Committed(StepResult commit)
     {
         Decider.Decided(commit);
+        foreach (var (part, result) in JoinedIn(commit))
+        {
+            (part.Result, part.IsResolved) = (result, true);
+            seen = seen.With(result.Mark);
+        }
+
         ApplyTheRest(commit);
     }
+
+    /// <summary>The parts that were applied with a commit, which may be that of an earlier attempt.</summary>
+    protected IEnumerable<(TransactionPart Part, StepResult Result)> JoinedIn(StepResult commit) =>
+        Parts[^(commit.Joined.Count + 1)..^1].Zip(commit.Joined, (part, result) => (part, part.Read(result)));
 
     /// <summary>Asks the remaining shards to apply their parts, after at least one shard has committed the
     /// attempt.</summary>
@@ -216,7 +237,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     private void Finish()
     {
-        if (Parts.Count > 1)
+        if (Parts.Count > 1 + (Decider.Result?.Joined.Count ?? 0))
         {
             QueueCleanUps(Parts.Where(part => part.HasDecided).Select(Confirm));
         }

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Formats;
@@ -13,6 +14,8 @@ namespace ShardedKv.Engine.Transactions;
 /// no longer prepared.</param>
 internal sealed record StepResult(Decision Decision)
 {
+    private const int JoinedField = 8;
+
     /// <summary>The key of the first comparison that failed, or null if all of them hold.</summary>
     public Key? Conflict { get; init; }
 
@@ -41,6 +44,12 @@ internal sealed record StepResult(Decision Decision)
     /// them.</summary>
     public StepResult Found => Of(new StepDone((long)Decision.None, FoundBytes));
 
+    /// <summary>For a commit, the results of its <see cref="TransactionStep.Joined"/> parts, in their order.</summary>
+    public IReadOnlyList<StepResult> Joined { get; init; } = [];
+
+    /// <summary>For a joined part, the revision that its shard had afterwards.</summary>
+    public ShardMark? Mark { get; init; }
+
     /// <summary>Whether the decision is for one of the two branches.</summary>
     public bool IsCommit => Decision is Decision.Then or Decision.Else;
 
@@ -52,11 +61,15 @@ internal sealed record StepResult(Decision Decision)
         byte[] then = ThenRefused is var (thenKey, thenWhy) ? Encode(thenKey, thenWhy) : [];
         byte[] otherwise = ElseRefused is var (elseKey, elseWhy) ? Encode(elseKey, elseWhy) : [];
         var replies = BatchReplies.Encode(Replies);
+        byte[][] joined = [.. Joined.Select(static part => part.Encode())];
+        var (shard, revision) = (Mark?.Shard.Value ?? 0, Mark?.Revision.Value ?? 0);
         var conflict = Conflict is { } there ? there.Span : default;
         var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + WireWriter.SizeOfBytes(then.Length)
             + WireWriter.SizeOfBytes(otherwise.Length) + WireWriter.SizeOfBytes(replies.Length)
             + (Attempt is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfBytes(FoundBytes.Length)
-            + WireWriter.SizeOfNumber(ConflictIndex + 1 ?? 0)];
+            + WireWriter.SizeOfNumber(ConflictIndex + 1 ?? 0)
+            + joined.Sum(static part => WireWriter.SizeOfMessage(part.Length))
+            + WireWriter.SizeOfNumber(shard) + WireWriter.SizeOfNumber(revision)];
         var writer = new WireWriter(bytes);
         writer.Bytes(1, conflict);
         writer.Bytes(2, then);
@@ -69,6 +82,14 @@ internal sealed record StepResult(Decision Decision)
 
         writer.Bytes(6, FoundBytes.Span);
         writer.Number(7, ConflictIndex + 1 ?? 0);
+        foreach (var part in joined)
+        {
+            writer.Message(JoinedField, part.Length);
+            writer.Raw(part);
+        }
+
+        writer.Number(9, shard);
+        writer.Number(10, revision);
         return bytes;
     }
 
@@ -88,6 +109,10 @@ internal sealed record StepResult(Decision Decision)
             ConflictIndex = place,
             Attempt = attempt,
             FoundBytes = found,
+            Joined = fields.Has(JoinedField)
+                ? WireReader.ReadAll(done.Value, JoinedField, part => Of(done with { Value = part }), int.MaxValue)
+                : [],
+            Mark = fields.Has(10) ? new(new((int)fields.Number(9)), new(fields.Number(10))) : null,
         };
     }
 
