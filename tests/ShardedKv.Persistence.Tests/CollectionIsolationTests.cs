@@ -43,6 +43,7 @@ public abstract class CollectionIsolationTests(IKvStore? real = null)
     [InlineData("both", "put x red 2", 2), InlineData("both", "put x red 9", 1), InlineData("both", "put x blue 2", 1)]
     [InlineData("lowest", "put x blue 0", 2), InlineData("lowest", "put x blue 99", 1)]
     [InlineData("highest", "put x blue 99", 2), InlineData("highest", "put x blue 0", 1)]
+    [InlineData("first", "put x blue 0", 2), InlineData("first", "put x blue 9", 1)]
     [InlineData("list", "put x blue 9", 2), InlineData("list", "put b red 9", 2)]
     [InlineData("first IDs", "put 0 blue 9", 2), InlineData("first IDs", "put x blue 9", 1)]
     [InlineData("count all", "delete e", 2), InlineData("count all", "put b blue 9", 1)]
@@ -138,6 +139,7 @@ public abstract class CollectionIsolationTests(IKvStore? real = null)
         "both" => await _seats.FindAsync(transaction, ByRoom.Is("red").And(ByRow.AtMost(2))).CountAsync(),
         "lowest" => (await _seats.FindPageAsync(transaction, ByRow.All(), 2)).Entries.Count,
         "highest" => (await _seats.FindPageAsync(transaction, ByRow.All().Descending(), 2)).Entries.Count,
+        "first" => (await _seats.FindAsync(transaction, ByRow.All()).FirstAsync()).Value.Row,
         "list" => await _seats.ListAsync(transaction).CountAsync(),
         "first IDs" => (await _seats.ListPageAsync(transaction, 2)).Entries.Count,
         _ => await _seats.CountAsync(transaction),

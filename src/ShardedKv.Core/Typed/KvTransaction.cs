@@ -16,9 +16,9 @@ namespace ShardedKv;
 /// It can write values of up to 1 MiB, and <see cref="Transaction.BytesMax"/> in all.
 /// </para>
 /// <para>
-/// An attempt that is going to be repeated can see its keys at different instants. So the callback's exception is
-/// thrown only if no key that it read has changed. A transaction that only reads gets its keys at one instant when it
-/// is repeated, so writers cannot starve it, unless it runs on a fenced view or reads more than 8 MiB.
+/// An attempt that is going to be repeated can see old values, and its keys at different instants. So the callback's
+/// exception is thrown only if no key that it read has changed. A transaction that only reads gets its keys at one
+/// instant when it is repeated, so writers cannot starve it, unless it runs on a fenced view or reads more than 8 MiB.
 /// </para>
 /// </remarks>
 public sealed class KvTransaction
@@ -52,6 +52,9 @@ public sealed class KvTransaction
 
     /// <summary>What <see cref="_ranges"/> had when the attempt ended.</summary>
     private ImmutableArray<CollectionReads>? _rangesRead;
+
+    /// <summary>It has read a key from a replica that may be behind.</summary>
+    private bool _mayBeStale;
 
     private bool _hasEnded;
 
@@ -167,9 +170,17 @@ public sealed class KvTransaction
     /// </summary>
     internal async Task<Found?> ReadAsync(Key key)
     {
-        var found = _ahead.TryGetValue(key, out var ahead)
-            ? ahead
-            : await _reads.ReadAsync(key, _cancellation).ConfigureAwait(false);
+        if (!_ahead.TryGetValue(key, out var found))
+        {
+            var mayBeStale = _reads.MayBeStale(key);
+            if (mayBeStale)
+            {
+                _mayBeStale = true;
+            }
+
+            found = await _reads.ReadAsync(key, _cancellation, mayBeStale).ConfigureAwait(false);
+        }
+
         lock (_lock)
         {
             CheckOpen();
@@ -295,11 +306,17 @@ public sealed class KvTransaction
     {
         var (comparisons, writes) = End();
 
-        // A single read is already linearizable, and so are reads of one instant.
-        if (writes.IsEmpty && RangesRead.IsEmpty
+        // A single read at its leader is already linearizable, and so are reads of one instant.
+        if (writes.IsEmpty && RangesRead.IsEmpty && !_mayBeStale
             && (comparisons.Length <= 1 || comparisons.All(read => _ahead.ContainsKey(read.Key))))
         {
             return true;
+        }
+
+        if (writes.IsEmpty && RangesRead.IsEmpty && _store.Options.Fence is null
+            && (comparisons.Length == 1 || comparisons.All(read => read.Condition is IfRevision)))
+        {
+            return await AreUnchangedAsync(comparisons).ConfigureAwait(false);
         }
 
         var store = _store;
@@ -352,8 +369,8 @@ public sealed class KvTransaction
         }
         catch (KvException)
         {
-            // The callback's own exception tells the caller more than this one.
-            return true;
+            // The callback's own exception tells the caller more than this one, unless it may rest on an old value.
+            return !_mayBeStale;
         }
     }
 
@@ -393,6 +410,16 @@ public sealed class KvTransaction
         }
     }
 
+    /// <summary>Keys that still have their revisions have all had them at one instant, so a transaction that only reads
+    /// needs no locks. An absent key has no revision, and may have come and gone, so that holds only if it is alone.
+    /// </summary>
+    private async Task<bool> AreUnchangedAsync(ImmutableArray<Compare> comparisons) => (await Task.WhenAll(
+        comparisons.Select(async read =>
+            await _store.ViewFor(read.Key).SendAsync(new Get(read.Key), _cancellation).ConfigureAwait(false)
+                is Found found
+                ? read.Condition == new IfRevision(found.Revision)
+                : read.Condition is IfAbsent)).ConfigureAwait(false)).All(isUnchanged => isUnchanged);
+
     private static bool IsProtected(Key key) => PersistenceKeys.IsProtected(key.Span);
 
     private (ImmutableArray<Compare> Comparisons, ImmutableArray<KvRequest> Writes) End()
@@ -400,11 +427,16 @@ public sealed class KvTransaction
         lock (_lock)
         {
             _hasEnded = true;
-            var comparisons = _read.Select(read => new Compare(
-                read.Key,
-                _found?.TryGetValue(read.Key, out var seen) == true ? new IfRevision(seen)
-                : read.Value is { } found ? new IfRevision(found.Revision)
-                : new IfAbsent()));
+
+            // A lookup and a get may have seen different states of a value. One of the two comparisons then fails.
+            var comparisons = _read.SelectMany(read =>
+            {
+                var own =
+                    new Compare(read.Key, read.Value is { } found ? new IfRevision(found.Revision) : new IfAbsent());
+                return _found?.TryGetValue(read.Key, out var seen) == true && seen != read.Value?.Revision
+                    ? [own, new Compare(read.Key, new IfRevision(seen))]
+                    : new[] { own };
+            });
             return ([.. comparisons], [.. _written.Values.Select(write => write.Request)]);
         }
     }

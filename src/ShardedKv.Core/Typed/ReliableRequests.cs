@@ -41,6 +41,11 @@ internal static class ReliableRequests
             reply = await FinishAsync(store, request, reply, left, cancellation).ConfigureAwait(false);
         }
 
+        if (request is KvWrite write)
+        {
+            RecentWrites.Add(write);
+        }
+
         return reply.IsResult || (request is PutMany && reply is ManyAnswered)
             ? reply
             : throw FailureOf(request, reply, cancellation);

@@ -31,6 +31,7 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
 
     private readonly HashSet<Key> _claimed = [];
     private int _starvingAttempts;
+    private bool _isRetry;
     private volatile bool _hasEnded;
 
     private bool LetsOthersPass => (_starvingAttempts - 1) / ClaimingAttemptsMax % 2 == 1;
@@ -38,7 +39,7 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
     /// <summary>To be called before each attempt but the first.</summary>
     public void BeginRetry()
     {
-        Retrying.Value = this;
+        (Retrying.Value, _isRetry) = (this, true);
         lock (_lock)
         {
             if (_seen.Count + _contended.Count > 4 * Transaction.OperationsMax)
@@ -59,12 +60,18 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
         }
     }
 
+    /// <summary>Whether the first attempt may read a key from any replica, which is this node's own if it has one. The
+    /// commit compares the key anyway.</summary>
+    public bool MayBeStale(Key key) => !_isRetry && store.Options.Fence is null && !RecentWrites.MayHave(key);
+
     /// <inheritdoc cref="StoredValues.ReadAsync"/>
-    public async ValueTask<Found?> ReadAsync(Key key, CancellationToken cancellation)
+    public async ValueTask<Found?> ReadAsync(Key key, CancellationToken cancellation, bool mayBeStale = false)
     {
         // A nested call takes no turn, because it might wait for the very call that waits for it.
-        var turn = _outer is { _hasEnded: false } ? null : call.TurnOf(UseFor(key));
-        var found = await store.ViewFor(key).ReadAsync(key, cancellation, turn).ConfigureAwait(false);
+        var turn = mayBeStale || _outer is { _hasEnded: false } ? null : call.TurnOf(UseFor(key));
+        var view = store.ViewFor(key);
+        view = mayBeStale ? new(view.Whole, view.Options with { Tier = ReadTier.Eventual }) : view;
+        var found = await view.ReadAsync(key, cancellation, turn).ConfigureAwait(false);
         lock (_lock)
         {
             if (_seen.TryGetValue(key, out var before) && before != found?.Revision)

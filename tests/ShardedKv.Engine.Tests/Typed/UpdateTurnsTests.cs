@@ -176,6 +176,7 @@ public sealed class UpdateTurnsTests
     public async Task A_call_in_the_callback_of_a_retry_does_not_wait_at_the_leader()
     {
         var (store, attempts) = (new BenchStore(), 0);
+        await store.PutAsync("nested", 1);
 
         await store.TransactAsync(async outer =>
         {
@@ -184,6 +185,7 @@ public sealed class UpdateTurnsTests
                 ? store.IncrementAsync("outer")
                 : store.TransactAsync(inner => inner.GetAsync<long>("nested")));
         });
+        await store.PutAsync("later", 1);
         await store.TransactAsync(later => later.GetAsync<long>("later"));
 
         Assert.Equal(2, attempts);

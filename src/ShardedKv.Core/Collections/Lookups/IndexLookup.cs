@@ -49,7 +49,9 @@ internal sealed class IndexLookup<T>(KvCollection<T> collection, CollectionReade
                     last ??= returned?.Count == RememberedMax
                         ? await LastPlaceAsync(cancellation).ConfigureAwait(false) ?? match.Place
                         : null;
+                    matches.Reached(match.Place);
                     yield return resultOf(Checked(pages, match), match.Found.Value.Length);
+                    matches.Reached(page.Next);
                 }
             }
 

@@ -99,6 +99,9 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
         return null;
     }
 
+    /// <summary>The caller has used the entries up to this place, and may stop there. Null is the end.</summary>
+    public void Reached(Key? place) => _range?.Last = place;
+
     /// <returns>Null if the value does not match at that place, or no longer does.</returns>
     public Match? MatchOf(IndexPages pages, IndexPage page, PlacedValue entry) =>
         reader.SeenOf(entry.Id, entry.Found) is { } found
