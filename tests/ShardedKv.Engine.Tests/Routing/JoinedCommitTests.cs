@@ -1,6 +1,8 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 
@@ -95,6 +97,21 @@ public sealed class JoinedCommitTests
         var done = _bench.Do(new Transaction([], [.. Keys.Select(key => new Get(key))], []));
 
         Assert.All(BankBench.Texts(done), text => Assert.Equal(Batch.ReadBytesMax / 2, text.Length));
+    }
+
+    [Fact]
+    public void A_move_takes_along_what_the_commit_of_another_shard_has_written_meanwhile()
+    {
+        _bench.Do(Counting);
+
+        foreach (var shard in GroupUnderTest.Configuration(1, 8, 1).Shards)
+        {
+            var touched = TouchedRows.Of(_bench.Group.Log, shard.Shard, shard.Range, KeyHashing.WholeKey);
+
+            Assert.All(Keys, key => Assert.Equal(
+                shard.Range.Contains(RoutingKey.Of(key.Span, KeyHashing.WholeKey)),
+                touched.Contains(StoreKeys.ValueRowOf(key.Span))));
+        }
     }
 
     private List<string> Values() => BankBench.Texts(_bench.Do(new GetMany([.. Keys])));
