@@ -62,6 +62,9 @@ internal sealed class RequestAdmission<TClient>(
     /// <summary>The memory that is charged for the tasks, timers and table entries of one request.</summary>
     private const int RequestBytes = 768;
 
+    /// <summary>Half of the urgent requests that an HTTP server takes on connections beyond its limit.</summary>
+    private const int SilentConnectionsMax = 8;
+
     private readonly SenderOrder<TClient> _order = new();
     private readonly OutageRules<TClient> _outages = new(options, routes, caller);
     private readonly AdmissionQueue<(TClient Client, AdmissionHold<TClient> Hold)> _queue = new(
@@ -378,12 +381,13 @@ internal sealed class RequestAdmission<TClient>(
     private static long UrgentBytesOf(KvRequest request) =>
         request.Type.Has(RequestTraits.Urgent) ? RequestBytes + PayloadSize.Of(request) : 0;
 
-    /// <summary>A renewal or release that came over HTTP would keep its connection, which urgent requests for other
-    /// groups need.</summary>
+    /// <summary>A renewal or release that came over HTTP keeps its connection, which urgent requests for other groups
+    /// need. A few of them may wait all the same, because a silent group may only be overloaded.</summary>
     private bool MayWaitForSilentGroup(KvRequest request, in ArrivalFacts facts) =>
-        IsUrgent(request) && !(facts.IsCharged && request.Type.Subject == Subject.Lock)
-            ? _urgent < options.Lanes.UrgentBytesMax / 2
-            : !IsCrowded;
+        !IsUrgent(request) ? !IsCrowded
+        : facts.IsCharged && request.Type.Subject == Subject.Lock
+            ? !IsCrowded || _urgent < SilentConnectionsMax * RequestBytes
+            : _urgent < options.Lanes.UrgentBytesMax / 2;
 
     /// <summary>Takes back what requests were given before their group fell silent.</summary>
     private void ReleaseFromOutages(MonotonicTime now)

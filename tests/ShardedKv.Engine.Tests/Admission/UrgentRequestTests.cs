@@ -46,6 +46,19 @@ public sealed class UrgentRequestTests
     }
 
     [Fact]
+    public void A_crowded_node_lets_a_few_renewals_over_HTTP_wait_for_a_silent_group()
+    {
+        var bench = new OutageBench(new() { RequestsMax = 2 });
+        bench.Offer("first", new Get(bench.KeyIn(1)));
+        bench.PassAttempt();
+        string[] clients = [.. Enumerable.Range(0, 20).Select(number => $"renewal {number}")];
+
+        Array.ForEach(clients, client => bench.Offer(client, Renewal(bench.KeyIn(1)), new() { IsCharged = true }));
+
+        Assert.InRange(clients.Count(client => !bench.Answers.ContainsKey(client)), 4, 8);
+    }
+
+    [Fact]
     public void A_leader_whose_queue_is_full_takes_a_quarter_more_of_renewals()
     {
         var (queue, key, tags) = (new PendingProposals(new DriverOptions { ProposalsMax = 8 }), Key.FromText("k"), 0);
