@@ -35,6 +35,9 @@ internal sealed class LevelWait(
         ? (step > StepMin ? step : StepMin)
         : StepMax;
 
+    /// <summary>The nodes whose last reports came from an earlier version.</summary>
+    private readonly HashSet<NodeName> _old = [];
+
     private TimeSpan _waited = saved ?? TimeSpan.Zero;
     private TimeSpan? _saved = saved;
     private bool _inherits = hasNewDirectory && saved is null;
@@ -68,7 +71,8 @@ internal sealed class LevelWait(
         else
         {
             // An unreachable node may have another version, so the time without it does not count.
-            if (meta.VotingNodes.Keys.All(node => node == self || view.Reachable.Contains(node)))
+            if (meta.VotingNodes.Keys.All(node => node == self || view.Reachable.Contains(node))
+                && !_old.Any(node => view.Reachable.Contains(node) && meta.Nodes.ContainsKey(node)))
             {
                 _waited += passed < TickMax ? passed : TickMax;
             }
@@ -91,10 +95,18 @@ internal sealed class LevelWait(
             return;
         }
 
+        if (report.FeatureLevel < level)
+        {
+            // The count stays at zero, because that node takes it over if it comes back with a new data directory.
+            _old.Add(report.Node);
+            (_waited, _inherits) = (TimeSpan.Zero, false);
+            return;
+        }
+
+        _old.Remove(report.Node);
+
         // A read-only node may be unreachable for any time, so only its version matters, and not its count.
-        var other = report.FeatureLevel < level ? TimeSpan.Zero
-            : meta.IsReadOnly(report.Node) ? null
-            : report.LevelWait?.Waited;
+        var other = meta.IsReadOnly(report.Node) ? null : report.LevelWait?.Waited;
 
         // A count is up to a tick old when it is reported. Nodes that followed such differences would keep setting
         // each other back.

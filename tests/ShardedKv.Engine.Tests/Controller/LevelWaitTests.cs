@@ -108,6 +108,20 @@ public sealed class LevelWaitTests
     }
 
     [Fact]
+    public void No_time_counts_until_an_old_node_has_reported_the_new_version()
+    {
+        Run(TimeSpan.FromSeconds(30));
+        _wait.RecordReport(_meta, Report(Second, Old, null));
+        Run(TimeSpan.FromSeconds(30));
+        Assert.Equal(0, _wait.Report!.WaitedMs);
+
+        _wait.RecordReport(_meta, Report(Second, New, null));
+        Run(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(30_000, _wait.Report.WaitedMs);
+    }
+
+    [Fact]
     public void A_short_wait_is_not_set_back_by_a_node_that_is_only_a_tick_behind()
     {
         _saved = TimeSpan.FromSeconds(4);
