@@ -1,4 +1,6 @@
 using System.Reflection;
+using ShardedKv.Core.Collections;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Routes;
@@ -12,6 +14,9 @@ namespace ShardedKv.Node.Tests.Security;
 [Collection(nameof(SecuredNodes))]
 public sealed class AccessMatrixTests(SecuredNodes nodes)
 {
+    /// <summary>The name of the journal and of the collection that users with a prefix have their rights on.</summary>
+    private const string Granted = "granted";
+
     private const string Users =
         "nothing read write lock monitor operate backup backup+read backup+write administer read+write "
         + "backup+read+write";
@@ -23,7 +28,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         (Users, "getConfiguration getAddresses changePassword"),
 
         // These have no valid body here. The other test sends their requests.
-        (Users, "getMany putMany batch transaction deleteRange lock sendCalls getKeyInfo"),
+        (Users, "getMany putMany batch transaction deleteRange lock sendCalls getKeyInfo lookUp callEntities"),
         ("read backup+read", "getKey listKeys watchKeys listKeySizes findLargestKeys"),
         ("read backup+read", "listPersistenceIds listEvents listProjections listReminders"),
         ("read backup+read", "listSnapshots listNewestEvents getProjection getReminder listValues"),
@@ -50,16 +55,19 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
 
     private static readonly (string Rights, string Requests)[] Needed =
     [
-        ("read", "Get GetMany Scan Watch"),
+        ("read", "Get GetMany Scan Lookup Watch RecoverEntity"),
         ("write", "Put Append Expire Delete Overwrite PutMany DeleteRange Batch"),
-        ("read+write", "CompareAndSet CompareAndDelete Increment PutHash GetAndDelete Transaction"),
+        ("read+write", "CompareAndSet CompareAndDelete Increment PutHash GetAndDelete Transaction WriteEntities"),
         ("lock", "AcquireLock TryLock RenewLock ReleaseLock GetLock"),
         ("lock+operate", "RevokeLock BreakLock"),
     ];
 
     /// <summary>Steps that only nodes send, and the requests behind the routes takeCut and restoreShard.</summary>
     private static readonly string[] NotOfClients =
-        ["DeleteKeys", "ConditionalPuts", "CutStep", "KeepChanges", "FinishTransaction", "TakeCut", "Restore"];
+    [
+        "DeleteKeys", "ConditionalPuts", "CutStep", "KeepChanges", "FinishTransaction", "CheckReads", "TakeCut",
+        "Restore",
+    ];
 
     private static readonly byte[] One = "1"u8.ToArray();
 
@@ -111,10 +119,15 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
             var needed = Assert.Single(Needed, row => row.Requests.Split(' ').Contains(field.Name)).Rights.Split('+');
             var isAllowed = prefix == own && needed.All(role.Split('+').Contains);
             var (mine, key) = (Key.FromText(own + "first"), Key.FromText(prefix + field.Name));
-            foreach (var request in Examples((RequestType)field.GetValue(null)!, mine, key))
+            var name = Key.FromText(prefix == own ? Granted : "other");
+            foreach (var request in Examples((RequestType)field.GetValue(null)!, mine, key, name))
             {
                 var reply = await client.Store.AskAsync(request);
-                if (isAllowed ? reply is Rejected : reply is not Rejected { Reason: RejectReason.Forbidden })
+
+                // The collection has no definition, which a lookup finds out only if it is allowed.
+                if (isAllowed
+                    ? reply is Rejected { Reason: not RejectReason.CollectionChanged }
+                    : reply is not Rejected { Reason: RejectReason.Forbidden })
                 {
                     wrong.Add($"{request}: {reply}");
                 }
@@ -125,10 +138,12 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
     }
 
     /// <summary>In requests with several keys, the key under test is never the first.</summary>
-    private static KvRequest[] Examples(RequestType type, Key mine, Key key)
+    /// <param name="name">The journal or collection under test.</param>
+    private static KvRequest[] Examples(RequestType type, Key mine, Key key, Key name)
     {
         var (holder, time) = (LockHolder.New(), TimeSpan.FromMinutes(1));
         var operands = new Operands(One, new IfValue(One), time, 1);
+        var tip = Key.Of(new PartitionLayout((byte[])[.. name.Span, .. "{0}"u8]).Tip);
         return type.Kind switch
         {
             _ when type.Create is { } create =>
@@ -142,10 +157,21 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
             [
                 new Transaction([new(mine, new IfAbsent()), new(key, new IfAbsent())], [new Put(mine, One)], []),
                 new Transaction([new(mine, new IfAbsent())], [new Get(mine)], [new Put(key, One)]),
+                new Transaction([new(mine, new IfAbsent())], [new Put(mine, One)], [])
+                {
+                    Reads = [new(new(name), SessionToken.Empty, [RangeRead.OfIds(FieldRanges.Everything, true)])],
+                },
             ],
             RequestKind.GetMany => [new GetMany([mine, key])],
             RequestKind.PutMany => [new PutMany([new(mine, One), new(key, One)])],
             RequestKind.Scan => [new Scan(KeyRange.Prefix(key))],
+            RequestKind.Lookup => [new Lookup(new(name), new Revision(1), IndexQuery.Of(1, [], null))],
+            RequestKind.RecoverEntity => [new RecoverEntity(tip, new EntityQuery(One, 1, 1, null).Encode())],
+            RequestKind.WriteEntities =>
+            [
+                new WriteEntities(
+                    tip, new EntityBatch(0, 0, [new(EntityChange.Snapshot, One, [new(1, One)])]).Encode()),
+            ],
             RequestKind.Watch => [new Watch(KeyRange.Prefix(key)), new Watch(KeyRange.Only(key))],
             RequestKind.DeleteRange => [new DeleteRange(KeyRange.Prefix(key))],
             RequestKind.AcquireLock => [new AcquireLock(key, holder, time)],
@@ -163,7 +189,12 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
     {
         var name = $"{test}-{role.Replace('+', '-')}";
         var words = role.Split('+').Except(["nothing"]).ToLookup(word => word is "read" or "write" or "lock");
-        var addGrants = words[true].Select(right => new { prefix, rights = new[] { right } });
+        List<object> addGrants = [.. words[true].Select(right => new { prefix, rights = new[] { right } })];
+        if (prefix != "" && words[true].Except(["lock"]).ToArray() is { Length: > 0 } rights)
+        {
+            addGrants.AddRange(new { journal = Granted, rights }, new { collection = Granted, rights });
+        }
+
         await nodes.AdministerAsync("roles/add", new { name, addGrants, addPermissions = words[false] });
         return await nodes.UserAsync(name, name);
     }
