@@ -16,6 +16,7 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
         options.DatabaseSchemaName = $"size_{values}";
         options.Schema.For<Invoice>().Index(invoice => invoice.Customer).Index(invoice => invoice.Number);
         options.Schema.For<Post>().Index(post => post.Author).Index(post => post.Created).GinIndexJsonData();
+        options.Schema.For<User>().UniqueIndex(user => user.Email);
         options.Schema.For<Account>().UseOptimisticConcurrency(true);
     });
 
@@ -45,6 +46,13 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
     {
         await using var session = _store.LightweightSession();
         session.Store(invoice with { Id = invoice.Id + 1 });
+        await session.SaveChangesAsync();
+    }
+
+    protected override async Task PutAsync(User user)
+    {
+        await using var session = _store.LightweightSession();
+        session.Store(user with { Id = user.Id + 1 });
         await session.SaveChangesAsync();
     }
 
@@ -85,14 +93,15 @@ internal sealed class MartenLoad(NpgsqlDataSource server, int values) : Document
     }
 
     /// <summary>The accounts are written in the order of their IDs, so that transfers do not deadlock.</summary>
-    protected override async Task TransferAsync(int payer, int payee)
+    protected override async Task TransferAsync(SortedDictionary<int, int> amounts)
     {
         while (true)
         {
             await using var session = _store.LightweightSession();
-            foreach (var account in (await session.LoadManyAsync<Account>(payer + 1, payee + 1)).OrderBy(one => one.Id))
+            var accounts = await session.LoadManyAsync<Account>(amounts.Keys.Select(id => id + 1));
+            foreach (var account in accounts.OrderBy(one => one.Id))
             {
-                session.Store(account with { Balance = account.Balance + (account.Id == payer + 1 ? -1 : 1) });
+                session.Store(account with { Balance = account.Balance + amounts[account.Id - 1] });
             }
 
             try

@@ -16,9 +16,13 @@ internal static class JournalNode
     /// <summary>The environment variable that sets the size of the stores' cache.</summary>
     public const string CacheVariable = "PEERS_CACHE";
 
+    /// <summary>The environment variable that replaces <see cref="Nodes"/>.</summary>
+    public const string NodesVariable = "PEERS_NODES";
+
     /// <param name="node">From 1.</param>
     public static async Task<IHost> StartAsync(int node, string folder, int firstPort, string hocon)
     {
+        var nodes = int.TryParse(Environment.GetEnvironmentVariable(NodesVariable), out var count) ? count : Nodes;
         var host = new HostBuilder().ConfigureServices(services => services.AddAkka(SystemName, akka => akka
             .AddHocon(
                 $$"""
@@ -35,7 +39,8 @@ internal static class JournalNode
             {
                 options.NodeName = $"n{node}";
                 options.DataDirectory = Path.Combine(folder, $"n{node}");
-                options.Bootstrap = KvBootstrap.Nodes(Enumerable.Range(1, Nodes).Select(other => $"n{other}@127.0.0.1:{firstPort + other - 1}"));
+                options.Bootstrap = KvBootstrap.Nodes(
+                    Enumerable.Range(1, nodes).Select(other => $"n{other}@127.0.0.1:{firstPort + other - 1}"));
             })
             .WithShardedKvPersistence())).Build();
         await host.StartAsync();

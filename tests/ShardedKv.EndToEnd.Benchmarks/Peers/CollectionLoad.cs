@@ -11,7 +11,9 @@ internal sealed class CollectionLoad(IKvStore store, int values) : DocumentLoad(
     private static readonly KvIndex<Post, string> ByAuthor = new("author", post => post.Author);
     private static readonly KvMultiIndex<Post, string> ByTag = new("tags", post => post.Tags);
     private static readonly KvIndex<Post, long> ByCreated = new("created", post => post.Created);
+    private static readonly KvIndex<User, string> ByEmail = new("email", user => user.Email) { IsUnique = true };
 
+    private readonly KvCollection<User> _users = new($"users-{values}", ByEmail);
     private readonly KvCollection<Invoice> _invoices = new($"invoices-{values}", ByCustomer, ByNumber);
     private readonly KvCollection<Post> _posts = new($"posts-{values}", ByAuthor, ByTag, ByCreated);
 
@@ -31,6 +33,8 @@ internal sealed class CollectionLoad(IKvStore store, int values) : DocumentLoad(
         new KvCollection<Invoice>(_invoices.Name, ByCustomer, ByNumber, ById).BuildIndexesAsync(Patient);
 
     protected override Task PutAsync(Invoice invoice) => _invoices.PutAsync(store, $"{invoice.Id}", invoice);
+
+    protected override Task PutAsync(User user) => _users.PutAsync(store, $"{user.Id}", user);
 
     protected override Task<Invoice?> GetAsync(int id) => _invoices.GetAsync(store, $"{id}");
 
@@ -57,13 +61,15 @@ internal sealed class CollectionLoad(IKvStore store, int values) : DocumentLoad(
         return ([.. page.Entries.Select(found => found.Value)], page.Total!.Value);
     }
 
-    protected override Task TransferAsync(int payer, int payee) => store.TransactAsync(async transaction =>
-    {
-        var from = await transaction.GetAsync<Account>($"{Accounts}{payer}");
-        var to = await transaction.GetAsync<Account>($"{Accounts}{payee}");
-        transaction.Put($"{Accounts}{payer}", from! with { Balance = from.Balance - 1 });
-        transaction.Put($"{Accounts}{payee}", to! with { Balance = to.Balance + 1 });
-    });
+    protected override Task TransferAsync(SortedDictionary<int, int> amounts) =>
+        store.TransactAsync(async transaction =>
+        {
+            foreach (var (id, amount) in amounts)
+            {
+                var account = await transaction.GetAsync<Account>($"{Accounts}{id}");
+                transaction.Put($"{Accounts}{id}", account! with { Balance = account.Balance + amount });
+            }
+        });
 
     protected override async Task<long> SumOfBalancesAsync() =>
         await store.ScanAsync<Account>(Accounts).Select(entry => entry.Value.Balance).SumAsync();

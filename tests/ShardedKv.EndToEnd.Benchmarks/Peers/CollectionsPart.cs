@@ -1,11 +1,12 @@
 using System.Diagnostics;
+using ShardedKv.EndToEnd.Benchmarks.Journals;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>Collections at three embedded nodes beside PostgreSQL and Marten, each with two standbys.</summary>
 internal static class CollectionsPart
 {
-    /// <summary>Their goals are ratios to PostgreSQL with 1, 32 and 256 callers.</summary>
+    /// <summary>Their goals are ratios to PostgreSQL with 1, 32 and 256 callers. Zero stands for none.</summary>
     public static readonly (string Step, string Name, double[] Goals)[] Workloads =
     [
         ("put", "Put a value and change an indexed field", [1.5, 2, 4]),
@@ -19,10 +20,16 @@ internal static class CollectionsPart
         ("both", "A page of an author's posts with a tag, with the total", [1, 1, 1]),
         ("feed", "A page of 100 authors' posts, with the total", [1, 1, 1]),
         ("get", "Get by ID", [1, 2, 4]),
-        ("transfer", "TransactAsync on two of 10,000 accounts", [0.5, 1, 1.5]),
+        ("transfer", "TransactAsync on two of 10,000 accounts", [1, 1.5, 2]),
+        ("ten", "TransactAsync on ten of 10,000 accounts", [0, 0, 0]),
+        ("hot", "TransactAsync on two of 8 accounts", [1, 1, 1]),
+        ("unique", "Put a value and change a unique field", [0, 1, 0]),
     ];
 
     public static readonly int[] Callers = [1, 32, 256];
+
+    /// <summary>The only number of callers for the eight accounts.</summary>
+    public const int HotCallers = 16;
 
     private const double GrowthOfCostMax = 1.5;
 
@@ -33,13 +40,17 @@ internal static class CollectionsPart
     /// <summary>The matches of these grow with the collection, and so does their cost.</summary>
     private static readonly string[] Growing = ["count", "offset", "tag"];
 
-    public static async Task RunAsync(PeersOptions options, TestFolder folder, Rounds rounds)
+    /// <summary>The transfers again, at nodes of which each has only half of the groups.</summary>
+    public static Task RunSixNodesAsync(PeersOptions options, TestFolder folder, Rounds rounds) =>
+        RunAsync(options with { Parts = ["collections-transfer"] }, folder, rounds, nodes: 6);
+
+    public static async Task RunAsync(
+        PeersOptions options, TestFolder folder, Rounds rounds, int nodes = JournalNode.Nodes)
     {
         using Started<EmbeddedNodes> ours = [];
         using Started<LoadProcess> peers = [];
-        await ours.AddEachAsync(
-            options.Builds, build =>
-                EmbeddedNodes.StartAsync(build, folder.Sub($"collections-{build.Name}"), options.OfCollections));
+        await ours.AddEachAsync(options.Builds, build => EmbeddedNodes.StartAsync(
+            build, folder.Sub($"collections-{nodes}-{build.Name}"), "member", nodes, options.OfCollections));
         if (options.HasPeers)
         {
             await peers.AddAsync(
@@ -61,13 +72,16 @@ internal static class CollectionsPart
             await DoAsync("create", values, 1);
             await DoAsync("fill", values, values, ("Load", LoadMax));
             await DoAsync("post", values, posts);
+            await DoAsync("users", values, options.HasAny("collections-unique") ? 1 : 0);
             await DoAsync("analyze", values, 1);
             foreach (var (step, name, _) in Workloads.Where(one => options.HasAny($"collections-{one.Step}")))
             {
                 var (operation, title) = (DocumentLoad.OperationOf(step, values), TitleOf(name, values));
-                var builds = ours.As((build, nodes) => nodes.As(build, operation));
+                var builds = ours.As((build, cluster) => cluster.As(build, operation));
                 await rounds.MeasureAsync(
-                    options.Clients ?? Callers, [new(title, builds)], peers.As((peer, one) => one.As(peer, operation)));
+                    step == "hot" ? [HotCallers] : options.Clients ?? Callers,
+                    [new(nodes == JournalNode.Nodes ? title : $"With {nodes} nodes: {title}", builds)],
+                    peers.As((peer, one) => one.As(peer, operation)));
                 rounds.Findings.AddRange(
                     Growing.Contains(step) ? [] : GrowthOfCosts(rounds.Rows, name, options.Values[0], values));
             }

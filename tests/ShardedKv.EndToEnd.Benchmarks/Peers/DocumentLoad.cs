@@ -11,6 +11,9 @@ public sealed record Post(int Id, string Author, string[] Tags, long Created, st
 
 public sealed record Account(int Id, int Balance);
 
+/// <summary>No two have the same address.</summary>
+public sealed record User(int Id, string Email, string Text);
+
 /// <summary>The calls of an application that stores documents. Marten's program shares this file, so that all stores
 /// get the same calls. Each of them deserializes what it reads.</summary>
 /// <param name="values">The number of invoices. There are ten for each customer, and always 10,000 accounts. There is
@@ -28,6 +31,8 @@ internal abstract class DocumentLoad(int values)
     protected const int RangeLength = 20;
 
     private const int Accounts = 10_000;
+    private const int HotAccounts = 8;
+    private const int Users = 10_000;
     private const int ValuesInBatch = 100;
     private const int LargeTags = 4;
     private const int SmallTags = 1_000;
@@ -71,6 +76,8 @@ internal abstract class DocumentLoad(int values)
 
     protected abstract Task PutAsync(Invoice invoice);
 
+    protected abstract Task PutAsync(User user);
+
     protected abstract Task<Invoice?> GetAsync(int id);
 
     protected abstract Task<IReadOnlyList<Invoice>> FindAsync(string customer);
@@ -87,8 +94,8 @@ internal abstract class DocumentLoad(int values)
     protected abstract Task<(IReadOnlyList<Post> Page, long Total)> ListAsync(
         string? tag, string[] authors, int offset);
 
-    /// <summary>Reads both accounts, and moves one unit from the first to the second.</summary>
-    protected abstract Task TransferAsync(int payer, int payee);
+    /// <summary>Reads the accounts, and adds its amount to each.</summary>
+    protected abstract Task TransferAsync(SortedDictionary<int, int> amounts);
 
     protected abstract Task<long> SumOfBalancesAsync();
 
@@ -115,7 +122,11 @@ internal abstract class DocumentLoad(int values)
             "post" => await PostAsync(),
             "analyze" => await OnceAsync(AnalyzeAsync()),
             "build" => await BuildBesidePutsAsync(),
-            "transfer" => await MeasureAsync(TransferOnceAsync),
+            "transfer" => await MeasureAsync(() => TransferOnceAsync(2, Accounts)),
+            "ten" => await MeasureAsync(() => TransferOnceAsync(10, Accounts)),
+            "hot" => await MeasureAsync(() => TransferOnceAsync(2, HotAccounts)),
+            "users" => await LoadOrders.FillAsync(id => DoneAsync(PutAsync(NewUser(id))), isDone => isDone, Users),
+            "unique" => await MeasureAsync(() => DoneAsync(PutAsync(NewUser(Random.Shared.Next(Users))))),
             "check" => new LoadResult(Accounts, 0, 0, Errors: Math.Abs(await SumOfBalancesAsync())),
             _ => throw new ArgumentException($"There is no operation '{order.Operation}'.", nameof(order)),
         };
@@ -139,6 +150,8 @@ internal abstract class DocumentLoad(int values)
     private static string AnyLargeTag() => $"large-{Random.Shared.Next(LargeTags)}";
 
     private static string AnyText() => Convert.ToBase64String(RandomBytes()).Replace('+', '-');
+
+    private static User NewUser(int id) => new(id, $"{Guid.NewGuid():n}@example.com", AnyText());
 
     private static byte[] RandomBytes()
     {
@@ -233,10 +246,16 @@ internal abstract class DocumentLoad(int values)
         return await RangeAsync(last, offset) is { Count: RangeLength } found && found[0].Number == last - offset;
     }
 
-    private Task<bool> TransferOnceAsync()
+    /// <summary>The first account pays one unit to each of the others.</summary>
+    private Task<bool> TransferOnceAsync(int accounts, int among)
     {
-        var payer = Random.Shared.Next(Accounts);
-        return DoneAsync(TransferAsync(payer, (payer + Random.Shared.Next(1, Accounts)) % Accounts));
+        SortedDictionary<int, int> amounts = new() { [Random.Shared.Next(among)] = 1 - accounts };
+        while (amounts.Count < accounts)
+        {
+            amounts.TryAdd(Random.Shared.Next(among), 1);
+        }
+
+        return DoneAsync(TransferAsync(amounts));
     }
 
     private string AnyCustomer() => $"customer-{Random.Shared.Next(values / 10)}";

@@ -2,21 +2,23 @@ using ShardedKv.EndToEnd.Benchmarks.Journals;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <summary>Three applications that embed the nodes of one cluster.</summary>
+/// <summary>The applications that embed the nodes of one cluster.</summary>
 internal sealed class EmbeddedNodes(LoadProcess[] nodes) : IDisposable
 {
     public LoadProcess First => nodes[0];
 
     public static Task<EmbeddedNodes> StartAsync(
         Build build, string folder, params (string Name, string Value)[] variables) =>
-        StartAsync(build, folder, "member", variables);
+        StartAsync(build, folder, "member", JournalNode.Nodes, variables);
 
     /// <param name="load">The application of <see cref="EmbeddedLoad"/>.</param>
     public static async Task<EmbeddedNodes> StartAsync(
-        Build build, string folder, string load, params (string Name, string Value)[] variables)
+        Build build, string folder, string load, int count = JournalNode.Nodes,
+        params (string Name, string Value)[] variables)
     {
-        var port = FreePorts.Blocks(JournalNode.Nodes).Remote;
-        Task<LoadProcess>[] starts = [.. Enumerable.Range(1, JournalNode.Nodes)
+        var port = FreePorts.Blocks(count).Remote;
+        variables = [.. variables, (JournalNode.NodesVariable, $"{count}")];
+        Task<LoadProcess>[] starts = [.. Enumerable.Range(1, count)
             .Select(node => build.StartAsync([load, $"{node}", folder, $"{port}"], variables))];
         try
         {

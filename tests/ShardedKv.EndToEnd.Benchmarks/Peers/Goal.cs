@@ -10,6 +10,7 @@ internal sealed record Goal(double RatioMin, int? AllocatedMax = null)
     public const string TypedGet = "GetAsync at one embedded node";
     public const string AskPut = "Ask put at one embedded node";
     public const string AskGet = "Ask get at one embedded node";
+    public const string TwoShards = "Transaction in two shards";
     public const string Persist = "Persist";
     public const string Postgres = "PostgreSQL";
     public const string PostgresWithStandbys = "PostgreSQL with standbys";
@@ -26,12 +27,14 @@ internal sealed record Goal(double RatioMin, int? AllocatedMax = null)
         (AskPut, 256, _) => new(4),
         (AskGet, 256, _) => new(0.4),
         (Persist, 32 or 256, Postgres) => new(1.5),
+        (TwoShards, 64, _) => new(1.5),
+        (_, CollectionsPart.HotCallers, PostgresWithStandbys) => new(1),
         (var workload, var callers, PostgresWithStandbys) when CollectionsPart.Callers.Contains(callers) =>
             CollectionsPart.Workloads.Where(one => workload.StartsWith(one.Name, StringComparison.Ordinal))
                 .Select(one => one.Goals)
                 .Concat(EntitiesPart.Workloads.Where(one => workload == one.Name).Select(one => one.Goals))
-                .FirstOrDefault() is { } goals
-                ? new(goals[Array.IndexOf(CollectionsPart.Callers, callers)])
+                .FirstOrDefault()?[Array.IndexOf(CollectionsPart.Callers, callers)] is > 0 and var goal
+                ? new(goal)
                 : null,
         _ => null,
     };

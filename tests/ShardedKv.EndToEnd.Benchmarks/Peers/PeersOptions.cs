@@ -16,10 +16,10 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
                   Without a name it runs all of those. These run only if named: request-put request-get start idle
                   collections-put collections-find collections-busy collections-range collections-count
                   collections-offset collections-tag collections-author collections-both collections-feed
-                  collections-get collections-transfer collections-build
-                  sizes-events sizes-snapshots sizes-wake sizes-many
-                  A first word such as http chooses all parts that begin with it. embedded chooses typed and ask, and
-                  goals chooses the parts that have a goal.
+                  collections-get collections-transfer collections-ten collections-hot collections-unique
+                  collections-build six-nodes sizes-events sizes-snapshots sizes-wake sizes-many
+                  A first word such as http chooses all parts that begin with it. embedded chooses typed and ask,
+                  commits chooses those about transactions, and goals chooses the parts that have a goal.
           --clients  Replaces the numbers of callers, except in listing, transfers, queue and round-trips.
           --before   Also runs an earlier build: a copy of this program's folder with that build's libraries and skv.
           --peers    With no, it leaves the other stores out.
@@ -42,7 +42,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
     private static readonly string[] AllParts =
     [
         .. DefaultParts, "request-put", "request-get", "start", "idle", "sizes-events", "sizes-snapshots",
-        "sizes-wake", "sizes-many", "collections-build",
+        "sizes-wake", "sizes-many", "collections-build", "six-nodes",
         .. CollectionsPart.Workloads.Select(workload => $"collections-{workload.Step}"),
     ];
 
@@ -97,6 +97,11 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
     private static string[] PartsOf(string name) => name switch
     {
         "embedded" => [.. PartsOf("typed"), .. PartsOf("ask")],
+        "commits" =>
+        [
+            "transactions", "round-trips", "collections-transfer", "collections-ten", "collections-hot",
+            "collections-unique", "six-nodes",
+        ],
         "goals" =>
         [
             "http-put", "listing", "slow-sync", .. PartsOf("embedded"), .. PartsOf("persist"), "entities-new",

@@ -16,6 +16,7 @@ internal sealed class PostgresLoad(NpgsqlDataSource server, int values) : Docume
     private readonly string _invoices = $"invoices_{values}";
     private readonly string _posts = $"posts_{values}";
     private readonly string _accounts = $"accounts_{values}";
+    private readonly string _users = $"users_{values}";
 
     protected override Task CreateAsync() => ExecuteAsync(
         $"""
@@ -28,6 +29,7 @@ internal sealed class PostgresLoad(NpgsqlDataSource server, int values) : Docume
         create index on {_posts} (author, created);
         create index on {_posts} using gin (tags);
         create index on {_posts} (created);
+        create table {_users} (id integer primary key, email text not null unique, data jsonb not null);
         create table {_accounts} (id integer primary key, balance integer not null)
         """);
 
@@ -51,6 +53,13 @@ internal sealed class PostgresLoad(NpgsqlDataSource server, int values) : Docume
         $"insert into {_invoices} values ($1, $2) on conflict (id) do update set data = excluded.data",
         Parameter(invoice.Id),
         Json(invoice));
+
+    protected override Task PutAsync(User user) => ExecuteAsync(
+        $"insert into {_users} values ($1, $2, $3) "
+            + "on conflict (id) do update set email = excluded.email, data = excluded.data",
+        Parameter(user.Id),
+        Parameter(user.Email),
+        Json(user));
 
     protected override async Task<Invoice?> GetAsync(int id) =>
         await SelectAsync("id = $1", id) is [var one] ? one : null;
@@ -104,17 +113,17 @@ internal sealed class PostgresLoad(NpgsqlDataSource server, int values) : Docume
     }
 
     /// <summary>The accounts are locked in the order of their IDs, so that transfers do not deadlock.</summary>
-    protected override async Task TransferAsync(int payer, int payee)
+    protected override async Task TransferAsync(SortedDictionary<int, int> amounts)
     {
         await using var connection = await server.OpenConnectionAsync();
         await using var transaction = await connection.BeginTransactionAsync();
         var balances = new Dictionary<int, int>();
-        foreach (var id in new[] { Math.Min(payer, payee), Math.Max(payer, payee) })
+        foreach (var (id, amount) in amounts)
         {
             await using var read =
                 new NpgsqlCommand($"select balance from {_accounts} where id = $1 for update", connection);
             read.Parameters.Add(Parameter(id));
-            balances[id] = (int)(await read.ExecuteScalarAsync())! + (id == payer ? -1 : 1);
+            balances[id] = (int)(await read.ExecuteScalarAsync())! + amount;
         }
 
         await using var writes = new NpgsqlBatch(connection);

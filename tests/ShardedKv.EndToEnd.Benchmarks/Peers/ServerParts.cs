@@ -81,7 +81,7 @@ internal sealed class ServerParts(PeersOptions options, TestFolder folder, Round
         Workload[] workloads =
         [
             new("Transaction in one shard", await FillAsync(ours, RunOurs(one))),
-            new("Transaction in two shards", await FillAsync(ours, RunOurs(two))),
+            new(Goal.TwoShards, await FillAsync(ours, RunOurs(two))),
         ];
         await rounds.MeasureAsync(options.Clients ?? [64], workloads, await FillAsync(etcd, RunEtcdAsync));
 
