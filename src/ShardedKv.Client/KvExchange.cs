@@ -37,7 +37,8 @@ internal static class KvExchange
             Watch watch => KeyRequests.Of(watch),
             Batch batch => NodeRequest.To(JsonRoutes.Batch, ContractJson.Write(
                 KeyOperationJson.DocumentsOf(batch.Operations), ContractJson.Types.KeyOperationDocumentArray)),
-            Transaction transaction => NodeRequest.To(JsonRoutes.Transaction, TransactionJson.Write(transaction)),
+            Transaction transaction => NodeRequest.To(JsonRoutes.Transaction, TransactionJson.Write(transaction))
+                .With(StoreHeaders.Prefer, transaction.OutcomeOnly ? StoreHeaders.ReturnMinimal : null),
             GetMany get => NodeRequest.To(JsonRoutes.GetMany, ManyJson.Write(get), KeyRequests.QueryOf(get.Tier)) with
             {
                 IsRead = true,

@@ -74,9 +74,10 @@ public sealed class Round(
             var request = generator.Next();
             for (var resends = 0; resends <= ResendsMax; resends++)
             {
-                var reply = await SendAsync(client, number, request, generator.DeadlineOf(request));
-                generator.Learn(request, reply);
-                if (!generator.Resends(request, reply))
+                var attempt = generator.AttemptOf(request);
+                var reply = await SendAsync(client, number, attempt, generator.DeadlineOf(attempt));
+                generator.Learn(attempt, reply);
+                if (!generator.Resends(attempt, reply))
                 {
                     break;
                 }

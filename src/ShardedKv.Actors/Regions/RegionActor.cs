@@ -74,8 +74,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             Memory = settings.Memory.Clients,
             Lanes = new() { CollectedBytesMax = settings.Memory.Plan.Gathered },
         };
+
+        // These IDs end the keys of transactions' rows, which a store inserts faster if they rise.
         _router = new Router<RegionClient>(
-            options, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
+            options, static () => new SessionId(Guid.CreateVersion7()), self, RegionPartitions.FirstNumberOf(place));
         _admission = _router.Admission;
     }
 

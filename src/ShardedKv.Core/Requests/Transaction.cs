@@ -21,7 +21,7 @@ namespace ShardedKv.Core.Requests;
 /// <para>
 /// A transaction whose shards are in one group is usually one log entry. Across groups, n shards take three rounds of
 /// replication and up to 2n log entries, or between distant nodes two rounds and 3n entries, and more if its keys are
-/// contended. It locks its keys meanwhile.
+/// contended. It locks its keys meanwhile. With <see cref="OutcomeOnly"/>, the reply comes after two rounds.
 /// Keys with the same text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
 /// </para>
 /// <para>
@@ -57,6 +57,15 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     /// <see cref="RejectReason.BatchBounds"/>.
     /// </summary>
     public const int OperationsMax = 1000;
+
+    /// <summary>
+    /// Asks only which list ran, so the reply has no <see cref="TransactionDone.Replies"/> and no session token. Across
+    /// groups, it then comes one round sooner: as soon as the outcome is durable, and while the other shards still apply
+    /// their parts. Reads, writes and new watches of those keys wait for that, so they never miss the transaction.
+    /// </summary>
+    /// <remarks>A view with a session ignores it, because it needs the token. A retry with the same ID may set it
+    /// differently.</remarks>
+    public bool OutcomeOnly { get; init; }
 
     /// <summary>The sender only asks whether it has committed, and otherwise reads its keys and starts again. So it may
     /// end with any conflict as soon as a comparison fails or a key is locked. If it waited, it would hold up others
@@ -116,7 +125,7 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     public bool Equals(Transaction? other) =>
         other is not null && base.Equals(other) && MessageContent.Same(If, other.If)
         && MessageContent.Same(Then, other.Then) && MessageContent.Same(Else, other.Else)
-        && Reads.SequenceEqual(other.Reads);
+        && Reads.SequenceEqual(other.Reads) && OutcomeOnly == other.OutcomeOnly;
 
     /// <inheritdoc />
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Then.AsSpan().Length);

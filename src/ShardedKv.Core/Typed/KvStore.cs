@@ -62,6 +62,11 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
             request = request.WithTier(tier);
         }
 
+        if (Options.Session is not null && request is Transaction { OutcomeOnly: true } transaction)
+        {
+            request = transaction with { OutcomeOnly = false };
+        }
+
         var reply = Options.Prefix is { } prefix
             ? AskWithinAsync(prefix, request, deadline ?? Options.Timeout, cancellation)
             : BlockingCall.AskAsync(Whole, request, deadline ?? Options.Timeout, cancellation);

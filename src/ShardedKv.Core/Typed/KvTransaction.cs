@@ -335,6 +335,7 @@ public sealed class KvTransaction
             GivesWay = mayGiveWay && _store.Region is not null && _ranges is null
                 && _read.Keys.SequenceEqual(_written.Keys),
             Reads = RangesRead,
+            OutcomeOnly = _store.Options.Session is null,
         };
         try
         {

@@ -15,6 +15,10 @@ namespace ShardedKv;
 /// </remarks>
 public static class KvUpdates
 {
+    /// <summary>So many attempts are followed by no pause. The call waits for older ones instead, and its reads wait for
+    /// locked keys.</summary>
+    private const int EagerAttemptsMax = 3;
+
     /// <summary>While a call takes turns, its pause does not grow. Otherwise a call that has lost often would have the
     /// worst chance against the calls of other processes.</summary>
     private static readonly RetryPolicy InTurn = new() { PauseMax = RetryPolicy.Default.FirstPauseMax };
@@ -183,7 +187,8 @@ public static class KvUpdates
                     : $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
                         + "Try again, or have the writers take a lock.");
             call.Lost();
-            await call.WaitAsync(pause, cancellation).ConfigureAwait(true);
+            await call.WaitAsync(call.TakesTurns && attempts <= EagerAttemptsMax ? TimeSpan.Zero : pause, cancellation)
+                .ConfigureAwait(true);
             reads.BeginRetry();
         }
     }

@@ -8,7 +8,7 @@ namespace ShardedKv.Core.Typed;
 /// <summary>Sends a request until it has a result or its time is over. A write is applied at most once.</summary>
 /// <remarks>
 /// A write that is sent twice needs a request ID, which costs two hashes at the region and a larger row on every
-/// replica. A region of this process does its own retries, so the first attempt at a write to one key goes to it
+/// replica. A region of this process does its own retries, so the first attempt at most writes goes to it
 /// without an ID. Another attempt follows only if the region says that the first one did nothing.
 /// </remarks>
 internal static class ReliableRequests
@@ -51,9 +51,11 @@ internal static class ReliableRequests
             : throw FailureOf(request, reply, cancellation);
     }
 
-    /// <summary>A request that takes several steps may end before its deadline with an unknown outcome.</summary>
-    private static bool NeedsId(KvStore store, KvRequest request) =>
-        request is KvWrite && !(request.Type.IsOperation && store.Region is { RetriesUntilDeadline: true });
+    /// <summary>A request that collects the replies of several steps may end before its deadline with an unknown
+    /// outcome.</summary>
+    private static bool NeedsId(KvStore store, KvRequest request) => request is KvWrite
+        && !(request is { Type.IsOperation: true } or Transaction { OutcomeOnly: true }
+            && store.Region is { RetriesUntilDeadline: true });
 
     /// <param name="first">The failure of a first attempt without an ID; null if none was made.</param>
     private static Task<KvReply> FinishAsync(

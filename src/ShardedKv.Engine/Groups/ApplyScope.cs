@@ -114,15 +114,15 @@ internal sealed class ApplyScope : IDisposable
     /// <summary>Copies the writes of this nested scope into its parent's batch.</summary>
     public void MergeIntoParent()
     {
-        foreach (var write in Batch)
+        foreach (var (key, written) in Batch.Writes)
         {
-            if (write.Value is { } value)
+            if (written is { } value)
             {
-                parent!.Batch.Put(write.Key, value);
+                parent!.Batch.Put(key, value);
             }
             else
             {
-                parent!.Batch.Delete(write.Key);
+                parent!.Batch.Delete(key);
             }
         }
     }

@@ -180,6 +180,7 @@ internal sealed class GroupState
                 OwnedShard.Of(one.IndexOwner, one.Range, one.TimeOffset, one.Newest, one.Values, one.Locks) with
                 {
                     Recent = one.Recent,
+                    Deletions = one.Deletions,
                 }),
         ]);
 

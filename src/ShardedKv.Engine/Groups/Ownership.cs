@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Store;
@@ -27,6 +28,9 @@ internal sealed record OwnedShard(
 
     /// <summary>Null in a view that was loaded from a snapshot.</summary>
     public RecentValues? Recent { get; init; }
+
+    /// <inheritdoc cref="Recent"/>
+    public RecentDeletions? Deletions { get; init; }
 
     public static OwnedShard Of(
         IndexOwner copy, RoutingRange range, long timeOffset, NewestRevision newest, ExpiryRows? expiring = null,

@@ -25,9 +25,10 @@ internal static class ShardCommands
         }
 
         state.ShardGenerations.Touch(shard);
-        if ((shard.Sessions(scope).Check(command, time, state.Limits, scope.Level)
+        var sessions = shard.Sessions(scope);
+        if ((sessions.Check(command, time, state.Limits, scope.Level)
             ?? (joined?.IsRevoked(command, scope) == true ? Rejections.Revoked : null)
-            ?? TransientReply(command, shard, state, scope)) is { } judged)
+            ?? TransientReply(command, sessions, shard, state, scope)) is { } judged)
         {
             return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
         }
@@ -40,30 +41,30 @@ internal static class ShardCommands
         }
 
         scope.CountCopy(reply.Value.Length);
-        shard.Sessions(scope).Remember(command, reply, state.Limits, scope.Level);
+        sessions.Remember(command, reply, state.Limits, scope.Level);
 
-        // The most common reply is built with its mark and time, which saves copying the record.
-        return reply.Kind == ReplyKind.Done
-            ? new Done(new Revision(reply.Number))
-            {
-                Mark = KvReply.MarkOf(shard.Shard, shard.Revision),
-                ShardTime = time
-            }
-            : reply.ToReply().At(shard.Shard, shard.Revision, time);
+        // The most common replies are built with their mark and time, which saves copying the record.
+        var mark = KvReply.MarkOf(shard.Shard, shard.Revision);
+        return reply.Kind switch
+        {
+            ReplyKind.Done => new Done(new Revision(reply.Number)) { Mark = mark, ShardTime = time },
+            ReplyKind.StepDone => new StepDone(reply.Number, reply.Value) { Mark = mark, ShardTime = time },
+            _ => reply.ToReply().At(shard.Shard, shard.Revision, time),
+        };
     }
 
     /// <summary>Finds a reason why the write cannot be decided now. Such a reply is not stored, because the write may
     /// be sent again under the same ID.</summary>
     /// <returns>The reply, or null if the write can be decided now.</returns>
     private static KvReply? TransientReply(
-        in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
+        in CommandView command, SessionTable sessions, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
-        if (shard.Sessions(scope).IsRevoked(command))
+        if (sessions.IsRevoked(command))
         {
             return Rejections.Revoked;
         }
 
-        if (!shard.Sessions(scope).IsInOrder(command))
+        if (!sessions.IsInOrder(command))
         {
             return new OutOfOrder();
         }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Collections;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.HandOff;
@@ -52,6 +53,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation), record.Changes);
 
     public RecentValues Recent { get; } = new(record.Range, record.Revision);
+
+    public RecentDeletions Deletions { get; } = new(record.Revision);
 
     public TransactionRows Transactions { get; } = new(
         StoreKeys.TransactionPrefix(StoreKeys.PreparedKind, KeyspaceId.Default, shard, record.Generation),
@@ -175,6 +178,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         if (row is null)
         {
             Values.Delete(stored, scope);
+            Deletions.Add(key.Span, Revision);
         }
         else
         {
@@ -263,6 +267,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         }
 
         Recent.AddUnknown();
+        Deletions.AddUnknown(Revision);
         Copy = null;
         State = ShardState.Serving;
         if (LostAt is not null)
@@ -278,6 +283,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         (State, LostAt, To, FrozenAt) = (ShardState.Serving, null, null, default);
         Revision = Revision < floor ? floor : Revision;
         Recent.AddUnknown();
+        Deletions.AddUnknown(Revision);
     }
 
     /// <summary>Ends an incomplete copy with the rows that it has, because a recovery has found no complete copy of the

@@ -225,12 +225,32 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         return LockRules.Read(name, waiter, owner, known, LoggedTime(owned), now.After(owned.TimeOffset));
     }
 
-    public KvReply Probe(ProbeShard request) => view.ShardOf(request.Shard) is { } served
-        ? ShardWatch.Probe(
-            served,
-            StateOf(served).Revision,
-            RecordOf(served, snapshot).Changes is { } kept && kept.WasRenewedLately(now.After(served.TimeOffset)))
-        : new WrongShard(view.Number);
+    /// <inheritdoc cref="Get"/>
+    public KvReply Probe(ProbeShard request, LogTime? foundLockedAt = null)
+    {
+        if (view.ShardOf(request.Shard) is not { } served)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        var (revision, hasLocks) = StateOf(served);
+        if (hasLocks && request.Range != KeyRange.All
+            && LockedKeys.AnyLockedBy(served, request.Range, foundLockedAt, snapshot))
+        {
+            return LockedKeys.Refusal(served, snapshot);
+        }
+
+        var kept = RecordOf(served, snapshot).Changes;
+        return ShardWatch.Probe(served, revision, kept?.WasRenewedLately(now.After(served.TimeOffset)) == true);
+    }
+
+    /// <summary>Returns a revision since which an absent key has been absent without a break.</summary>
+    /// <returns>Null if that is not known, for example because the key has expired and is still stored.</returns>
+    public ShardMark? AbsentSince(Key key, NotFound reply) =>
+        view.Shards[view.Find(RoutingKey.Of(key.Span, view.Limits.Hashing))] is { Deletions: { } deletions } owned
+        && (reply.Mark?.Revision ?? default) == StateOf(owned).Revision
+            ? new ShardMark(owned.Shard, new(Math.Max(deletions.NewestOf(key.Span).Value, 1)))
+            : null;
 
     public KvReply Poll(PollChanges request) => view.ShardOf(request.Shard) is { } served
         ? ShardWatch.Read(request, served, StateOf(served).Revision, snapshot)

@@ -24,6 +24,7 @@ internal static class ShardRules
     {
         Get get => reads.Get(get),
         RetriedRead { Read: Get get } retried => reads.Get(get, retried.FoundLockedAt),
+        RetriedRead { Read: ProbeShard probe } retried => reads.Probe(probe, retried.FoundLockedAt),
         RetriedRead retried => Read(retried.Read, reads),
         GetShardKeys keys => ManyReads.Read(keys, reads),
         GetMany many => ManyReads.Read(new GetShardKeys(many.Keys, many.Tier, 0), reads),

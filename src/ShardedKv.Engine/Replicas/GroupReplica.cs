@@ -46,6 +46,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
     private readonly LockedWrites<TOrigin> locked;
+    private readonly LockedReads<TOrigin> lockedReads;
     private readonly KeyClaims claims = new();
     private readonly ClientLatency<TOrigin> latency = new();
     private readonly WriteHold<TOrigin> hold;
@@ -78,7 +79,9 @@ internal sealed class GroupReplica<TOrigin>
         this.options = options;
         nodes = new GroupNodes(driver);
         requests = new ClientRequests<TOrigin>(driver, nodes);
-        locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
+        var locks = new LoggedLocks<TOrigin>();
+        locked = new LockedWrites<TOrigin>(locks, requests.Write, requests.Refuse);
+        lockedReads = new LockedReads<TOrigin>(locks, (origin, read) => requests.Read(origin, read, now));
         hold = new WriteHold<TOrigin>(driver, requests, options);
         timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(driver, options.LagMax);
@@ -123,7 +126,7 @@ internal sealed class GroupReplica<TOrigin>
     public long LogBytes => driver.LogBytes;
 
     /// <summary>The number of reads and writes that have no outcome yet.</summary>
-    public int Waiting => requests.Waiting + locked.Count + hold.Waiting;
+    public int Waiting => requests.Waiting + locked.Count + lockedReads.Count + hold.Waiting;
 
     /// <summary>Returns the permit with which other threads may read the store directly. Publish it before each effect
     /// is performed, and after the last one.</summary>
@@ -201,6 +204,7 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         locked.Tick(now);
+        lockedReads.Release();
         claims.Tick(now);
         nodes.UpdateRefusal();
         ReconcileMembers(status);
@@ -224,6 +228,7 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         cluster = newest;
+        locked.HoldsAtOnce = newest.FeatureLevel >= FeatureLevels.Lookups;
         latency.AreShardsMoving = newest.Planned is not null;
         sleep.NoteClusterChange(newest, shards);
         var placement = newest.Placements.GetValueOrDefault(group);
@@ -260,7 +265,14 @@ internal sealed class GroupReplica<TOrigin>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
         latency.Write(origin, now);
-        locked.Write(origin, command, now);
+        if (driver.Leads)
+        {
+            locked.Write(origin, command, now);
+        }
+        else
+        {
+            requests.Write(origin, command);
+        }
     }
 
     /// <summary>Call when an applied entry has answered a client's write with <see cref="KeyLocked"/>.</summary>
@@ -292,10 +304,11 @@ internal sealed class GroupReplica<TOrigin>
             return;
         }
 
-        requests.Read(origin, read.WithTurn(null), now);
+        var hashing = cluster?.Limits.Hashing ?? default;
+        lockedReads.Read(origin, read.WithTurn(null), hashing);
         if (read is ShardQuery { WasLocked: true } again)
         {
-            locked.ReadAgain(origin, again, cluster?.Limits.Hashing ?? default, now);
+            locked.ReadAgain(origin, again, hashing, now);
         }
     }
 
@@ -365,6 +378,7 @@ internal sealed class GroupReplica<TOrigin>
         end = why;
         hold.Close();
         locked.SubmitAll(now);
+        lockedReads.Release(all: true);
         driver.JournalFailed(reason);
     }
 
@@ -377,6 +391,7 @@ internal sealed class GroupReplica<TOrigin>
         appliedVersion = meta?.Version ?? 0;
         driver.AppliedUpTo(index);
         locked.Applied(index, now);
+        lockedReads.Release();
         latency.Applied(index, now);
         shards = view;
         var status = driver.Status;

@@ -62,6 +62,9 @@ internal abstract class Coordinator
     /// <summary>Background requests that no client waits for. The router starts them after each reply.</summary>
     public Queue<KvRequest> CleanUps { get; } = new();
 
+    /// <summary>Work that goes on in the background once the request is answered, or null.</summary>
+    public Coordinator? Sequel { get; protected set; }
+
     /// <summary>Names the first group that left a part unanswered, and its nodes; null while there is no such group.
     /// The router sets it before it calls <see cref="HandleReply"/>.</summary>
     public string? SilentGroup { get; set; }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
@@ -20,11 +21,15 @@ internal sealed class CoordinatorRunner<TClient>(
     private int _scansOfSeveral;
 
     /// <returns>Null if one shard answers the request in one step.</returns>
-    public Coordinator? CoordinatorOf(KvRequest request) =>
-        RequestPlans.CoordinatorOf(
-            request, newId, options.CommitsInParallel(caller.Links),
-            joins: request is Transaction && routes.Meta.FeatureLevel >= FeatureLevels.Lookups
-                && options.LeaseStatus?.Invoke().Unrevoked.IsEmpty != false);
+    public Coordinator? CoordinatorOf(KvRequest request) => request is Transaction transaction
+        ? new TransactionCoordinator(transaction, newId)
+        {
+            MayCommitInParallel = options.CommitsInParallel(caller.Links),
+            MayAnswerEarly = routes.Meta.FeatureLevel >= FeatureLevels.Lookups,
+            MayJoin = routes.Meta.FeatureLevel >= FeatureLevels.Lookups
+                && options.LeaseStatus?.Invoke().Unrevoked.IsEmpty != false,
+        }
+        : RequestPlans.CoordinatorOf(request, newId);
 
     public bool HasCapacityFor(KvRequest request, Coordinator coordinator) => !coordinator.IsScan
         || ScansOf(RequestGroups.Only(request, routes)) < options.ScansMaxOver(routes.Configuration.Shards.Length);
@@ -103,6 +108,12 @@ internal sealed class CoordinatorRunner<TClient>(
         }
         else if (coordinator.Answer is { } answer)
         {
+            // The sequel's steps go first, so that they are ahead of the client's next request.
+            if (coordinator.Sequel is { } sequel && now is { } since)
+            {
+                Start(InBackground(whole.Request, since), sequel, since);
+            }
+
             End(whole, answer, now);
         }
         else
@@ -120,10 +131,12 @@ internal sealed class CoordinatorRunner<TClient>(
         }
     }
 
+    private PendingRequest<TClient> InBackground(KvRequest request, MonotonicTime now) =>
+        table.NewInternal(request, now.Milliseconds + (long)options.ScanTimeout.TotalMilliseconds, static (_, _) => { });
+
     private void StartCleanUp(KvRequest request, MonotonicTime now)
     {
-        var deadline = now.Milliseconds + (long)options.ScanTimeout.TotalMilliseconds;
-        var pending = table.NewInternal(request, deadline, static (_, _) => { });
+        var pending = InBackground(request, now);
         if (CoordinatorOf(request) is { } coordinator)
         {
             Start(pending, coordinator, now);

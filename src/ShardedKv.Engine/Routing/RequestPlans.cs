@@ -31,34 +31,26 @@ internal static class RequestPlans
         : null;
 
     /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
-    /// <param name="inTwoRounds">As <see cref="TransactionCoordinator.MayCommitInParallel"/>.</param>
-    /// <param name="joins">As <see cref="TransactionCoordinator.MayJoin"/>.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
-    public static Coordinator? CoordinatorOf(
-        KvRequest request, Func<SessionId> newId, bool inTwoRounds = false, bool joins = false) => request switch
-        {
-            Transaction transaction => new TransactionCoordinator(transaction, newId)
-            {
-                MayPrepareInParallel = true,
-                MayCommitInParallel = inTwoRounds,
-                MayJoin = joins,
-            },
-            UnfinishedTransaction left => new TransactionRecovery(left),
-            Lookup lookup => new LookupCoordinator(lookup, isScan: false),
-            Scan scan when LookupRange.LookupOf(scan) is { } lookup => new LookupCoordinator(lookup, isScan: true),
-            Scan scan => new ScanCoordinator(scan),
-            Watch { From: null } watch => new WatchStartCoordinator(watch),
-            GetMany { IsOfOneMoment: true } get => new SnapshotReadCoordinator(get, newId),
-            GetMany get => new GetManyCoordinator(get),
-            PutMany put => new PutManyCoordinator(put),
-            DeleteRange range => new RangeDeleteCoordinator(range),
-            TakeCut take => new CutCoordinator(take.Cut),
-            Get { Holding: not null } get => new FencedReadCoordinator(get),
-            AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
-            Put put when VersionFence.NameToRaise(put.Key) is { } name => new FenceCoordinator(name, put.Value),
-            KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head),
-            _ => null,
-        };
+    public static Coordinator? CoordinatorOf(KvRequest request, Func<SessionId> newId) => request switch
+    {
+        Transaction transaction => new TransactionCoordinator(transaction, newId),
+        UnfinishedTransaction left => new TransactionRecovery(left),
+        Lookup lookup => new LookupCoordinator(lookup, isScan: false),
+        Scan scan when LookupRange.LookupOf(scan) is { } lookup => new LookupCoordinator(lookup, isScan: true),
+        Scan scan => new ScanCoordinator(scan),
+        Watch { From: null } watch => new WatchStartCoordinator(watch),
+        GetMany { IsOfOneMoment: true } get => new SnapshotReadCoordinator(get, newId),
+        GetMany get => new GetManyCoordinator(get),
+        PutMany put => new PutManyCoordinator(put),
+        DeleteRange range => new RangeDeleteCoordinator(range),
+        TakeCut take => new CutCoordinator(take.Cut),
+        Get { Holding: not null } get => new FencedReadCoordinator(get),
+        AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
+        Put put when VersionFence.NameToRaise(put.Key) is { } name => new FenceCoordinator(name, put.Value),
+        KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head),
+        _ => null,
+    };
 
     /// <summary>Whether a clean-up can be delayed without blocking any request. A confirmation only lets a shard forget
     /// a decision.</summary>

@@ -34,12 +34,16 @@ internal sealed class ShardCaller<TClient>(
 {
     /// <summary>How long a deferred write waits for another write. This is far less than the time after which a shard
     /// starts to recover an unfinished transaction itself.</summary>
-    public const long DeferredMillisecondsMax = 50;
+    public const long DeferredMillisecondsMax = 400;
+
+    /// <summary>The leader holds the retry of a read until its keys are unlocked, so the first retries need no pause.
+    /// </summary>
+    private const int EagerReadAttemptsMax = 2;
 
     private const int RedirectsMax = 3;
 
-    /// <summary>A commit with joined parts waits for locks for about a tenth of a second, which is before its leader
-    /// would reserve keys for it. Reservations in several shards could deadlock.</summary>
+    /// <summary>A commit with joined parts stops waiting for locks after this many attempts. Its leader reserves no
+    /// keys for it, because reservations in several shards could deadlock.</summary>
     private const int JoinedAttemptsMax = 4;
 
     /// <summary>The deferred writes, which wait to be sent with another write to their group.</summary>
@@ -91,15 +95,16 @@ internal sealed class ShardCaller<TClient>(
         return pending;
     }
 
-    /// <summary>Starts a background write. It is sent with the next write to its group, and so shares that write's
-    /// messages, log entry and fsyncs. If none comes within <see cref="DeferredMillisecondsMax"/>, it is sent
-    /// alone.</summary>
+    /// <summary>Starts a background write. It is sent with the next write to its shard, and so shares that write's
+    /// messages, log entry, fsyncs and the shard's own rows. After half of <see cref="DeferredMillisecondsMax"/>, any
+    /// write to its group will do, and at the end it is sent alone.</summary>
     public void CallWithNextWrite(PendingRequest<TClient> write, MonotonicTime now)
     {
         table.Add(write);
         (write.IsStarted, write.WakeAt) = (true, now.Milliseconds + DeferredMillisecondsMax);
-        var group = routes.ShardOf(write.Request).Group;
-        (_deferred.GetValueOrDefault(group) ?? (_deferred[group] = [])).Add(write);
+        var assignment = routes.ShardOf(write.Request);
+        write.Shard = assignment.Shard;
+        (_deferred.GetValueOrDefault(assignment.Group) ?? (_deferred[assignment.Group] = [])).Add(write);
     }
 
     /// <summary>Handles a replica's reply to an attempt.</summary>
@@ -155,6 +160,9 @@ internal sealed class ShardCaller<TClient>(
                 }
 
                 outbox.Complete(request, answer, now);
+                break;
+            case KeyLocked { ShardTime: not null } when request is { IsWrite: false, Attempts: <= EagerReadAttemptsMax }:
+                Attempt(request, now);
                 break;
             default:
                 request.BackOff(now, options.RetryPause, options.PauseMaxAfter(reply, request.Attempts));
@@ -274,10 +282,27 @@ internal sealed class ShardCaller<TClient>(
 
         if (request.IsWrite && _deferred.Count > 0 && _deferred.Remove(request.Group, out var deferred))
         {
-            foreach (var write in deferred.Where(static write => write is { Attempts: 0, IsAnswered: false }))
+            SendDeferred(deferred, request, now);
+        }
+    }
+
+    /// <param name="deferred">It is not in <see cref="_deferred"/>, so the attempts here send no further ones.</param>
+    private void SendDeferred(List<PendingRequest<TClient>> deferred, PendingRequest<TClient> sent, MonotonicTime now)
+    {
+        deferred.RemoveAll(write =>
+        {
+            var isGone = write is not { Attempts: 0, IsAnswered: false };
+            var goes = write.Shard == sent.Shard || write.WakeAt - now.Milliseconds <= DeferredMillisecondsMax / 2;
+            if (goes && !isGone)
             {
                 Attempt(write, now);
             }
+
+            return goes || isGone;
+        });
+        if (deferred.Count > 0)
+        {
+            _deferred[sent.Group] = deferred;
         }
     }
 

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 
@@ -9,11 +10,32 @@ internal static class CommandCodec
 {
     internal const int Format = 1;
     internal const int KvField = 2;
+    internal const int RequestField = 5;
     internal const int DigestField = 6;
     internal const int NameField = 7;
     internal const int TokenCheckField = 8;
     internal const int AfterField = 9;
     internal const int WriterField = 10;
+
+    /// <summary>Whether the bytes have a step of a transaction. This is far cheaper than decoding them.</summary>
+    public static bool HasStep(ReadOnlyMemory<byte> command)
+    {
+        try
+        {
+            var reader = new WireReader(Field(Field(command, KvField), RequestField));
+            return reader.TrySeek(1, out var type) && reader.ReadNumber(type) == (long)RequestTypes.Transaction.Kind;
+        }
+        catch (CoreFormatException)
+        {
+            return false;
+        }
+
+        static ReadOnlyMemory<byte> Field(ReadOnlyMemory<byte> message, int field)
+        {
+            var reader = new WireReader(message);
+            return reader.TrySeek(field, out var type) ? reader.ReadBytes(type) : default;
+        }
+    }
 
     public static byte[] Encode(Command command)
     {
@@ -40,7 +62,7 @@ internal static class CommandCodec
         writer.Number(2, stamp.OpenedAt.UnixMilliseconds);
         writer.Number(3, stamp.Sequence);
         writer.Number(4, stamp.LowWater);
-        writer.Message(5, request);
+        writer.Message(RequestField, request);
         RequestCodec.Write(ref writer, command.Request);
         if (stamp.Digest is { } digest)
         {

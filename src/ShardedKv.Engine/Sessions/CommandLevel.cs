@@ -31,14 +31,15 @@ internal static class CommandLevel
         return request.Type.IsOperation ? level : WithParts(request, level);
     }
 
-    // A method of its own, so that a plain operation does not allocate the lambda's closure.
     private static int WithParts(KvRequest request, int level)
     {
         var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
-        return request.Parts.Aggregate(
-            level,
-            (max, part) =>
-                Math.Max(max, partsCountWhole ? Of(part) : Math.Max(part.Type.FeatureLevel, part.NeededLevel)));
+        foreach (var part in request.Parts)
+        {
+            level = Math.Max(level, partsCountWhole ? Of(part) : Math.Max(part.Type.FeatureLevel, part.NeededLevel));
+        }
+
+        return level;
     }
 
     public static int Of(Command command) => Math.Max(
@@ -79,8 +80,12 @@ internal static class CommandLevel
     private static int WithParts(in RequestView request, int level)
     {
         var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
-        return LoggedFootprint.PartsOf(request)
-            .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
+        foreach (var part in LoggedFootprint.PartsOf(request))
+        {
+            level = Math.Max(level, partsCountWhole ? Of(part) : part.Type.FeatureLevel);
+        }
+
+        return level;
     }
 
     /// <summary>In a transaction or a fenced batch only the types of the parts count. Entries in stored logs name their

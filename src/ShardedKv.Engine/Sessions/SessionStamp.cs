@@ -67,9 +67,10 @@ internal sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Se
         new(Digested([.. transaction.ToByteArray(bigEndian: true), (byte)step]));
 
     /// <summary>A large value that is sent again may be stored under another object id. It is the same request if its
-    /// length and SHA-256 are the same.</summary>
+    /// length and SHA-256 are the same. And a transaction is the same whatever it wants to be told.</summary>
     private static KvWrite ByContent(KvWrite write) =>
-        write.Type.Has(RequestTraits.SetsValue) && ObjectHead.Of(write.Operands.Value) is { } head
+        write is Transaction { OutcomeOnly: true } transaction ? transaction with { OutcomeOnly = false }
+        : write.Type.Has(RequestTraits.SetsValue) && ObjectHead.Of(write.Operands.Value) is { } head
             ? write.WithValue(WithoutId(head))
             : write;
 

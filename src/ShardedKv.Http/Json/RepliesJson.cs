@@ -17,7 +17,7 @@ internal static class RepliesJson
     /// <param name="isIdentified">The request had an Idempotency-Key.</param>
     public static ReadOnlyMemory<byte> Write(IEnumerable<KvReply> replies, bool isIdentified)
     {
-        var text = new ArrayBufferWriter<byte>(1024);
+        var text = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(text, ReadableJson.WriterOptions);
         text.Write("["u8);
         var between = "\n"u8;

@@ -80,8 +80,10 @@ internal static class TransactionJson
         {
             var conflict = BytesJson.KeyOf(answer.Conflict, answer.Conflict64);
             var operations = answer.Held ? transaction.Then : transaction.Else;
-            return answer.Held == (conflict is null)
-                && RepliesJson.Read(operations.IsDefault ? [] : operations, answer.Replies.Json) is { } replies
+            var told = transaction.OutcomeOnly
+                ? []
+                : RepliesJson.Read(operations.IsDefault ? [] : operations, answer.Replies.Json);
+            return answer.Held == (conflict is null) && told is { } replies
                     ? new TransactionDone(conflict, replies)
                     : null;
         });

@@ -87,6 +87,13 @@ internal static class JsonRoutes
         [
             Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken,
             Parameters.SessionToken,
+            new(
+                Place.Header, StoreHeaders.Prefer, ValueForms.Text,
+                "With `return=minimal`, the response has no replies and no session token. Across groups it then comes "
+                + "one round sooner. A request with a session token gets the whole response.")
+            {
+                Example = StoreHeaders.ReturnMinimal,
+            },
         ],
         Body = new(typeof(TransactionDocument))
         {

@@ -12,6 +12,11 @@ internal static class StoreHeaders
     public const string LockLabel = "Lock-Label";
     public const string LockToken = "Lock-Token";
     public const string Object = "Object";
+    public const string Prefer = "Prefer";
+
+    /// <summary>The preference of RFC 7240 that stands for <c>Transaction.OutcomeOnly</c>.</summary>
+    public const string ReturnMinimal = "return=minimal";
+
     public const string ReprDigest = "Repr-Digest";
     public const string RequestedWith = "X-Requested-With";
     public const string SessionToken = "Session-Token";

@@ -22,9 +22,9 @@ internal sealed class DataStore(IKvStore store, IKvStore cluster) : IKvStore, IS
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         var reply = await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
-        if (reply is TransactionDone done)
+        if ((request, reply) is (Transaction transaction, TransactionDone done))
         {
-            Wrote?.Invoke(done.Replies.Length);
+            Wrote?.Invoke((done.Conflict is null ? transaction.Then : transaction.Else).Length);
         }
         else if (Reserve is not null && reply is Found found && ObjectHead.Of(found.Value) is { Length: var length })
         {

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
@@ -21,7 +22,10 @@ internal static class JsonForms
         [JsonRoutes.Transaction] = new(
             "transaction", ProblemTypes.MalformedTransaction, TransactionJson.TextBytesMax,
             (text, _) => TransactionJson.Read(text),
-            (reply, _) => reply is TransactionDone done ? TransactionJson.Write(done) : Failure),
+            (reply, _) => reply is TransactionDone done ? TransactionJson.Write(done) : Failure)
+        {
+            Complete = WithPreference,
+        },
         [JsonRoutes.GetMany] = new(
             "request", ProblemTypes.MalformedBatch, ManyJson.KeysTextBytesMax,
             (text, tier) => ManyJson.ReadKeys(text) with { Tier = tier },
@@ -65,6 +69,14 @@ internal static class JsonForms
     };
 
     private static ReadOnlyMemory<byte>? Failure => null;
+
+    /// <summary>A session needs the token, which only the whole reply has.</summary>
+    private static KvRequest WithPreference(KvRequest request, Exchange exchange) =>
+        exchange.RequestHeaders.GetCommaSeparatedValues(StoreHeaders.Prefer)
+            .Contains(StoreHeaders.ReturnMinimal, StringComparer.OrdinalIgnoreCase)
+        && !exchange.RequestHeaders.ContainsKey(StoreHeaders.SessionToken)
+            ? (Transaction)request with { OutcomeOnly = true }
+            : request;
 
     private static KvRequest Audit(KvRequest request, Exchange exchange)
     {

@@ -54,7 +54,17 @@ public sealed class DistantTransactionTests
     }
 
     [Fact]
-    public void The_shards_wait_for_a_lost_coordinator_no_longer_than_its_deadline_and_two_seconds()
+    public void An_attempt_with_many_gates_asks_for_no_more_extra_time_than_its_deadline_leaves()
+    {
+        var plan = new LockingPlan(Network.Distances.Of(150), timeAllowed: TimeSpan.FromSeconds(1));
+        plan.AddGates(Shards, prepared: []);
+        plan.AddGates(Shards, prepared: []);
+
+        Assert.Equal(1_000, ExtendedAttemptId.ExtraMillisecondsOf(plan.AttemptId(Guid.NewGuid())));
+    }
+
+    [Fact]
+    public void The_shards_wait_two_seconds_for_a_lost_coordinator_that_had_few_gates()
     {
         _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Resolve, IsParallel: true };
         _bench.Ask("rival", Counting(Keys[5], Keys[^1]), region: 1);
@@ -65,8 +75,8 @@ public sealed class DistantTransactionTests
         _bench.Kill(0);
         _bench.IsLost = request => IsPrepare(request);
         _bench.IsDelayed = _ => false;
-        _bench.Run(milliseconds: 2_900, step: 100);
-        Assert.Equal(5, _bench.LockedKeys);
+        _bench.Run(milliseconds: 1_900, step: 100);
+        Assert.Equal(1, _bench.LockedKeys);
         _bench.Run(milliseconds: 200, step: 100);
 
         Assert.Equal(0, _bench.LockedKeys);

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Transactions;
 using static ShardedKv.Engine.Tests.Routing.BankBench;
 
@@ -39,6 +40,29 @@ public sealed class MomentTests
         Assert.True(transfers > 1);
         Assert.Equal((0, seen[0], ""), (long.Parse(seen[0]) + long.Parse(seen[1]), seen[3], seen[2]));
     }
+
+    [Fact]
+    public void Keys_that_rest_are_confirmed_by_one_current_read_although_their_shards_are_busy()
+    {
+        _bench.Do(new Increment(Keys[0]));
+        var neighbor = Key.FromText($"{{{Keys[1]}}}/other");
+
+        var rounds = ReadWith(new Increment(neighbor), new Increment(neighbor));
+
+        Assert.Equal([true, false], rounds.Select(round => round.Tier.AnyReplica));
+        Assert.Equal(["1", ""], Texts(_bench.AnswerTo("reader")!));
+    }
+
+    [Fact]
+    public void A_key_that_has_come_and_gone_between_two_reads_is_read_again()
+    {
+        _bench.Do(new Increment(Keys[0]));
+
+        Assert.Equal(3, ReadWith(new Increment(Keys[1]), new Delete(Keys[1])).Count);
+    }
+
+    [Fact]
+    public void Keys_of_an_empty_store_need_no_locks() => Assert.Equal(2, ReadWith().Count);
 
     [Fact]
     public void A_reader_whose_key_stays_locked_goes_on_as_a_transaction()
@@ -94,6 +118,25 @@ public sealed class MomentTests
         Run(milliseconds: 1_500);
 
         Assert.Equal(["1", "-1", value, value, value], Texts(_bench.AnswerTo("reader")!));
+    }
+
+    /// <summary>Reads the first two keys, and makes these writes after the first round.</summary>
+    /// <returns>One request of each round.</returns>
+    private List<GetShardKeys> ReadWith(params KvWrite[] writes)
+    {
+        List<GetShardKeys> rounds = [];
+        _bench.Ask("reader", new GetMany([Keys[0], Keys[1]]));
+        while (_bench.AnswerTo("reader") is null)
+        {
+            var round = _bench.UnderWay.ToHashSet<KvRequest>(ReferenceEqualityComparer.Instance);
+            rounds.Add(Assert.IsType<GetShardKeys>(round.First()));
+            _bench.IsDelayed = request => !round.Contains(request);
+            _bench.Settle();
+            _bench.IsDelayed = request => !request.IsWrite;
+            Array.ForEach(rounds.Count == 1 ? writes : [], write => _bench.Do(write));
+        }
+
+        return rounds;
     }
 
     /// <summary>A transfer has locked one of the two. Its commit is lost, and is sent again after a second.</summary>

@@ -83,6 +83,20 @@ public sealed class GivingWayTests
         Assert.Equal([true, false], store.Commits.Select(commit => commit.GivesWay));
     }
 
+    [Fact]
+    public async Task Only_a_view_with_a_session_waits_for_the_revisions()
+    {
+        var store = new BenchRegion(_bench) { FirstCommit = send => send() };
+        var session = store.WithReadTier(ReadTier.Session(SessionToken.Empty));
+
+        await store.TransactAsync(CountAsync);
+        await session.TransactAsync(CountAsync);
+        await session.AskAsync(Hasty with { OutcomeOnly = true });
+
+        Assert.Equal([true, false, false], store.Commits.Select(commit => commit.OutcomeOnly));
+        Assert.Equal(2, session.SessionToken!.Marks.Length);
+    }
+
     private static async Task CountAsync(KvTransaction transaction)
     {
         foreach (var key in Keys[..2].Select(key => key.ToString()))
@@ -111,7 +125,8 @@ public sealed class GivingWayTests
 
         public KvStore View => new(this, ViewOptions.Default);
 
-        public bool RetriesUntilDeadline => true;
+        /// <summary>As with failover, the region may end a write before its deadline.</summary>
+        public bool RetriesUntilDeadline => false;
 
         public Task<KvReply> AskAsync(
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

@@ -54,6 +54,11 @@ internal sealed class RequestGenerator
 
     public KvRequest Next() => _random.Weighted(_kinds)();
 
+    /// <summary>Each attempt of a transaction chooses anew whether it wants the replies. So a retry often asks for them
+    /// while the parts of an acknowledged transaction are still being applied.</summary>
+    public KvRequest AttemptOf(KvRequest request) =>
+        request is Transaction transaction && _random.Percent(50) ? transaction with { OutcomeOnly = true } : request;
+
     public TimeSpan NextPause() => _random.UpTo(_options.ThinkMax);
 
     public TimeSpan DeadlineOf(KvRequest request) => request switch
@@ -66,7 +71,9 @@ internal sealed class RequestGenerator
 
     /// <summary>Whether to send the same request again now. Some writes are left with an unknown outcome.</summary>
     public bool Resends(KvRequest request, KvReply reply) =>
-        request is KvWrite { Id: not null } && _random.Percent(Outcomes.IsDefinite(reply) ? 5 : 90);
+        request is KvWrite { Id: not null } && _random.Percent(!Outcomes.IsDefinite(reply) ? 90
+            : request is Transaction { OutcomeOnly: true } ? 40
+            : 5);
 
     public void Learn(KvRequest request, KvReply reply)
     {

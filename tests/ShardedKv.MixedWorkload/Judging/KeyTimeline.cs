@@ -76,9 +76,10 @@ internal sealed class KeyTimeline
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    private static IEnumerable<(KvRequest Operation, KvReply? Reply)> OperationsOf(Step step) => step.Reply is { } reply
-        ? Outcomes.Parts(step.Request, reply).Select(part => (part.Operation, (KvReply?)part.Reply))
-        : Outcomes.Operations(step.Request).Select(operation => (operation, default(KvReply)));
+    private static IEnumerable<(KvRequest Operation, KvReply? Reply)> OperationsOf(Step step) =>
+        step is { Reply: { } reply, Request: not Transaction { OutcomeOnly: true } }
+            ? Outcomes.Parts(step.Request, reply).Select(part => (part.Operation, (KvReply?)part.Reply))
+            : Outcomes.Operations(step.Request).Select(operation => (operation, default(KvReply)));
 }
 
 /// <param name="Value">Null: the key is absent.</param>

@@ -94,7 +94,8 @@ internal sealed class OrderSearch
                 {
                     position = PassInRange(position, number, range);
                 }
-                else if (ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
+                else if (!HidesWrites(_steps[number])
+                    && ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
                 {
                     position = position.After(number, position.Keys);
                 }
@@ -103,6 +104,11 @@ internal sealed class OrderSearch
 
         return position;
     }
+
+    /// <summary>Such a step may change nothing at one moment and something at another, and fit both.</summary>
+    private static bool HidesWrites(Step step) =>
+        step is { Request: Transaction { OutcomeOnly: true } transaction, Reply: TransactionDone done }
+        && (done.Conflict is null ? transaction.Then : transaction.Else).Any(operation => operation.IsWrite);
 
     private IEnumerable<Position> Successors(Position position)
     {
@@ -165,7 +171,7 @@ internal sealed class OrderSearch
         var model = new StoreModel(_options, _log, keys, step.Sent);
         var expected = model.Apply(step.Request, step.Reply);
         var fits = step.Reply is { } told
-            ? ReplyMatch.Same(expected, told) && ShowsExpiry(step, keys)
+            ? ReplyMatch.Fits(step.Request, expected, told) && ShowsExpiry(step, keys)
             : model.HasWritten;
         return fits && model.AgreesWithWatches ? model.State : null;
     }

@@ -90,16 +90,18 @@ internal sealed class Steps
             return;
         }
 
-        foreach (var again in answers.Skip(1))
+        // A transaction has taken effect by its first answer, even if only a later one has the replies.
+        var fullest = answers.MinBy(answer => answer.Exchange.Request is Transaction { OutcomeOnly: true });
+        foreach (var again in answers)
         {
             ViolationException.Unless(
-                ReplyMatch.Same(first.Reply, again.Reply),
+                ReplyMatch.Fits(again.Exchange.Request, fullest.Reply, again.Reply),
                 "A write that was sent again under its id got another answer.",
-                first.Exchange,
+                fullest.Exchange,
                 again.Exchange);
         }
 
-        Add(new Step(first.Exchange, request, sent, first.Reply));
+        Add(new Step(first.Exchange, request is Transaction ? fullest.Exchange.Request : request, sent, fullest.Reply));
     }
 
     /// <summary>A range delete deletes each key of its range at a moment of its own.</summary>

@@ -7,7 +7,13 @@ namespace ShardedKv.MixedWorkload.Model;
 /// <summary>Compares replies, leaving out wording and what an API does not report.</summary>
 internal static class ReplyMatch
 {
-    public static bool Same(KvReply one, KvReply other) => (one, other) switch
+    /// <summary>Whether a reply says the same as the whole one, as far as its request has asked.</summary>
+    public static bool Fits(KvRequest request, KvReply whole, KvReply told) =>
+        (request, whole, told) is (Transaction { OutcomeOnly: true }, TransactionDone a, TransactionDone { Replies: [] } b)
+            ? a.Conflict == b.Conflict
+            : Same(whole, told);
+
+    private static bool Same(KvReply one, KvReply other) => (one, other) switch
     {
         (NotFound, NotFound) => true,
         (Done a, Done b) => Same(a.Revision, b.Revision),

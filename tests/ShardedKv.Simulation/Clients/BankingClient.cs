@@ -29,7 +29,10 @@ internal sealed class BankingClient(World world, int number)
             0 when _random.Chance(50) => new GetMany([.. Accounts]),
             0 => new Transaction([], [.. Accounts.Select(account => new Get(account))], []),
             1 => new Transaction([new Compare(from, new IfAbsent())], [new Get(from)], [new Increment(from, -amount), new Increment(to, amount)]),
-            _ => new Transaction([], [new Increment(to, amount), new Increment(from, -amount - 1), new Increment(Accounts[0], 1)], []),
+            _ => new Transaction([], [new Increment(to, amount), new Increment(from, -amount - 1), new Increment(Accounts[0], 1)], [])
+            {
+                OutcomeOnly = amount % 2 == 0,
+            },
         };
         var deadline = _random.Chance(20) ? _random.UpTo(TimeSpan.FromMilliseconds(200)) + TimeSpan.FromMilliseconds(1) : world.Scenario.Load.Deadline;
         world.Trace.Line($"b{number}", $"moves {amount} from {from} to {to}, or reads, within {deadline}");

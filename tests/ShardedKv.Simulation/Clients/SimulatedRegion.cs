@@ -97,6 +97,9 @@ internal sealed class SimulatedRegion
         // Worlds with distant links check how long a request takes, and allow no time for a second one.
         if (_world.Scenario is { Mixed: not null, Links: null, VariesCommits: true }
             && call.Call.Request is Transaction { Id: null, If.Length: > 0 } whole
+
+            // Without the replies, a sender could not tell whether its second list has run.
+            && whole is { OutcomeOnly: false } or { Else: [] }
             && _commits.Chance(50))
         {
             AcceptGivingWay(call, whole, deadline);

@@ -168,7 +168,9 @@ internal sealed class CollectionLoad(World world, TimeSpan thinkMax)
         }
 
         ImmutableArray<KvRequest> changes = [.. ids.Select(id => ChangeOf(id, write, definition))];
-        var request = changes is [Put only] && _random.Chance(80) ? only : (KvRequest)new Transaction([], changes, []);
+        KvRequest request = changes is [Put only] && _random.Chance(80)
+            ? only
+            : new Transaction([], changes, []) { OutcomeOnly = _random.Chance(70) };
         Ask(request, Told, mayGiveUp: true);
 
         void Told(KvReply reply)

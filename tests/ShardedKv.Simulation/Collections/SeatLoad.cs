@@ -80,6 +80,7 @@ internal sealed class SeatLoad(World world, VirtualTasks tasks, TimeSpan thinkMa
             var transaction = new Transaction([], [.. ChangesAfter(taken, page)], [])
             {
                 Reads = [new(Keys, before.Seen.With(before.Mark), [read])],
+                OutcomeOnly = _random.Chance(70),
                 Id = RequestId.FromText($"seats {_random.Next(int.MaxValue)} {world.Time.Now}"),
             };
 

@@ -109,7 +109,7 @@ internal sealed class LastStop(World world, SeededRandom random)
             "writes are refused although only one of several hosts stops");
         Key[] keys = [.. Enumerable.Range(0, random.Chance(25) ? 2 : 1).Select(_ => Key.FromText($"last/{++_keys}"))];
         KvRequest[] puts = [.. keys.Select(key => new Put(key, new byte[] { 1 }))];
-        var request = puts is [var put] ? put : new Transaction([], [.. puts], []);
+        var request = puts is [var put] ? put : new Transaction([], [.. puts], []) { OutcomeOnly = true };
         random.Pick(world.Regions).Accept(new ClientCall(new Call(0, request, 0, world.Time.Now), Told), Deadline);
 
         void Told(KvReply reply)

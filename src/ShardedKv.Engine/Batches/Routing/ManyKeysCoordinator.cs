@@ -14,14 +14,17 @@ namespace ShardedKv.Engine.Batches;
 internal abstract class ManyKeysCoordinator : Coordinator
 {
     private readonly KvReply?[] replies;
-    private readonly Revision?[] marks;
+
+    /// <summary>For each key that was read, its shard's revision, and one since which an absent key has been absent.
+    /// </summary>
+    private readonly (Revision Read, Revision AbsentSince)[] marks;
     private ShardKeys[] shards = [];
     private int missing;
     private SessionToken seen = SessionToken.Empty;
 
     /// <param name="count">The number of keys.</param>
     protected ManyKeysCoordinator(int count) =>
-        (replies, marks, missing) = (new KvReply?[count], new Revision?[count], count);
+        (replies, marks, missing) = (new KvReply?[count], new (Revision, Revision)[count], count);
 
     public override bool IsScan => false;
 
@@ -42,13 +45,13 @@ internal abstract class ManyKeysCoordinator : Coordinator
         HasFailed && replies.All(reply => reply is Found or NotFound or Rejected or KeyLocked);
 
     /// <summary>Whether no key has changed since the earlier read <paramref name="before"/>. Keys that could not be
-    /// read are ignored. A key that was absent both times may have existed in between, so it counts as unchanged only
-    /// if its shard's revision is unchanged.</summary>
+    /// read are ignored. A key that was absent both times may have existed in between, unless its shard says otherwise
+    /// or has not changed.</summary>
     public bool IsUnchangedSince(ManyKeysCoordinator before) =>
         replies.Zip(before.replies).Index().All(both => both.Item switch
     {
         (Found now, Found then) => now.Revision == then.Revision,
-        (NotFound, NotFound) => marks[both.Index] is { } mark && mark == before.marks[both.Index],
+        (NotFound, NotFound) => marks[both.Index].AbsentSince <= before.marks[both.Index].Read,
         (Found or NotFound, Found or NotFound) => false,
         _ => true,
     });
@@ -74,8 +77,10 @@ internal abstract class ManyKeysCoordinator : Coordinator
         keys.Requests++;
         foreach (var one in told)
         {
-            marks[keys.Indexes[keys.Answered]] = reply.Mark?.Revision;
-            Answered(keys.Indexes[keys.Answered++], LimitReply(one));
+            var read = reply.Mark?.Revision ?? default;
+            var since = one.Mark?.Revision is { } known && known < read ? known : read;
+            marks[keys.Indexes[keys.Answered]] = (read, since);
+            Answered(keys.Indexes[keys.Answered++], one is NotFound ? new NotFound() : LimitReply(one));
         }
 
         if (told.IsEmpty)

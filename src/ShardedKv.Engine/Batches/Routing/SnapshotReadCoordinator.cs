@@ -8,12 +8,13 @@ namespace ShardedKv.Engine.Batches;
 
 /// <summary>Reads keys of several shards as a consistent snapshot.</summary>
 /// <remarks>The keys are read repeatedly until two consecutive reads agree, which proves that all keys had these values
-/// at one moment between the reads. If the keys keep changing or stay locked, a transaction reads them instead, and its
+/// at one moment between the reads. Only the later one has to be current, so the first goes to the nearest replicas,
+/// and usually costs no round trip. If the keys keep changing or stay locked, a transaction reads them instead, and its
 /// locks keep writers out. If a shard does not answer, its keys get a failure, and the other keys are returned without
 /// the snapshot guarantee.</remarks>
 internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId) : Coordinator
 {
-    /// <summary>After this many reads a transaction takes over. Reads are tried first because a transaction writes to
+    /// <summary>After this many current reads a transaction takes over. Reads are tried first because a transaction writes to
     /// the log of every shard.</summary>
     private const int ReadsMax = 4;
 
@@ -36,12 +37,21 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
 
     public override KvReply? Answer => answer;
 
+    /// <summary>A shard that does not answer the first read must not use up the time of the others.</summary>
+    public override TimeSpan? StepTimeout => reads == 0 ? TimeAllowed / 8 : null;
+
     public override int? LockedAttemptsMax =>
         inner is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : inner.LockedAttemptsMax;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         (this.configuration, this.hashing) = (configuration, hashing);
+        if (whole.Keys.DistinctBy(key => configuration.Find(RoutingKey.Of(key.Span, hashing))!.Shard).Skip(1).Any())
+        {
+            // An eventual read would report a key as expired by its replica's clock, which may be too early.
+            (inner, reads) = (new GetManyCoordinator(whole with { Tier = ReadTier.Session(SessionToken.Empty) }), 0);
+        }
+
         return inner.Begin(configuration, hashing);
     }
 
@@ -55,6 +65,10 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
 
         switch (inner.Answer)
         {
+            case var _ when reads == 0:
+                (before, reads) = (inner is GetManyCoordinator { HasFailed: false } stale ? stale : null, 1);
+                Ask(new GetManyCoordinator(whole));
+                break;
             case ManyAnswered when inner is GetManyCoordinator { IsBlockedByLocks: true } && !isTooLarge:
             case OutcomeUnknown when inner is TwoPhaseCommit { HasLostReplies: true }:
                 Ask(Transaction());

@@ -13,7 +13,7 @@ internal static class BatchReplies
 {
     private const int RepliesField = 1;
 
-    public static byte[] Encode(List<StoredReply> replies)
+    public static byte[] Encode(IReadOnlyList<StoredReply> replies)
     {
         var bytes = new byte[replies.Sum(reply => WireWriter.SizeOfMessage(new KeptReply(0, reply).Size))];
         var writer = new WireWriter(bytes);

@@ -17,13 +17,17 @@ internal static class TransactionCodec
     private const int ElseField = 5;
     private const int KeysField = 6;
 
-    /// <summary>It is the last number whose tag takes one byte, so it holds a message with the following three.
+    /// <summary>It is the last number whose tag takes one byte, so it holds a message with the following four.
     /// </summary>
     private const int MoreField = 15;
 
     private const int ReadsField = 1;
     private const int JoinedField = 2;
     private const int GivesUpField = 3;
+    private const int OutcomeOnlyField = 4;
+
+    /// <summary>Nothing is ever added to it.</summary>
+    private static readonly List<RequestView> NoRequests = [];
 
     /// <summary>Represents a whole transaction as a commit step with an empty attempt ID, which is how it is
     /// encoded.</summary>
@@ -34,6 +38,7 @@ internal static class TransactionCodec
             Then = transaction.Then,
             Else = transaction.Else,
             Reads = transaction.Reads,
+            OutcomeOnly = transaction.OutcomeOnly,
             Decision = Decision.Then
         };
 
@@ -195,6 +200,7 @@ internal static class TransactionCodec
             ? new Transaction(step.If, step.Then, step.Else)
             {
                 Reads = [.. WireReader.ReadAll(more, ReadsField, CollectionReads.Decode, Transaction.OperationsMax)],
+                OutcomeOnly = new WireFields(more).Flag(OutcomeOnlyField),
             }
             : step;
     }
@@ -220,9 +226,9 @@ internal static class TransactionCodec
         Read(part, mayHaveJoined: false) ?? throw new CoreFormatException("a joined part is malformed");
 
     private static int SizeOfMore(TransactionStep step) =>
-        step.Reads.Sum(static reads => WireWriter.SizeOfBytes(reads.Encoded.Length))
-        + step.Joined.Sum(static part => WireWriter.SizeOfMessage(SizeOf(part)))
-        + WireWriter.SizeOfNumber(step.GivesUp ? 1 : 0);
+        (step.Reads.IsEmpty ? 0 : step.Reads.Sum(static reads => WireWriter.SizeOfBytes(reads.Encoded.Length)))
+        + (step.Joined.IsEmpty ? 0 : step.Joined.Sum(static part => WireWriter.SizeOfMessage(SizeOf(part))))
+        + WireWriter.SizeOfNumber(step.GivesUp ? 1 : 0) + WireWriter.SizeOfNumber(step.OutcomeOnly ? 1 : 0);
 
     private static void WriteMore(ref WireWriter writer, TransactionStep step)
     {
@@ -238,6 +244,7 @@ internal static class TransactionCodec
         }
 
         writer.Number(GivesUpField, step.GivesUp ? 1 : 0);
+        writer.Number(OutcomeOnlyField, step.OutcomeOnly ? 1 : 0);
     }
 
     private static int SizeOf(ImmutableArray<KvRequest> operations)
@@ -271,10 +278,11 @@ internal static class TransactionCodec
             reader.Skip(type);
         }
 
-        return new StepView { If = new(Room(compares)), Then = new(Room(then)), Else = new(Room(otherwise)) };
+        return new StepView { If = ListFor(compares), Then = ListFor(then), Else = ListFor(otherwise) };
 
         // Malformed bytes must not cause a large allocation.
-        static int Room(int count) => Math.Min(count, Transaction.OperationsMax);
+        static List<RequestView> ListFor(int count) =>
+            count == 0 ? NoRequests : new(Math.Min(count, Transaction.OperationsMax));
     }
 
     private static bool IsOperation(RequestView request) => request.Type.IsOperation;

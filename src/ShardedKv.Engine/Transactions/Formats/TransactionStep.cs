@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -61,12 +62,16 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     /// <summary>In a commit, the parts of other shards of the same group, which it applies too.</summary>
     public ImmutableArray<TransactionStep> Joined { get; init; } = [];
 
-    /// <summary>Whether a commit with <see cref="Joined"/> parts aborts its attempt if it finds a key locked. The
-    /// sender sets it after some waiting, because the keys of several shards may never be free all at once.</summary>
+    /// <summary>Whether the sender does not wait for a locked key, so that the leader must not hold the step back. A
+    /// commit with <see cref="Joined"/> parts then aborts its attempt. The sender sets it there after some waiting,
+    /// because the keys of several shards may never be free all at once.</summary>
     public bool GivesUp { get; init; }
 
     /// <summary>Only the step that encodes a whole transaction has them. No shard gets that one.</summary>
     public ImmutableArray<CollectionReads> Reads { get; init; } = [];
+
+    /// <summary>Like <see cref="Reads"/>, it is only for a whole transaction.</summary>
+    public bool OutcomeOnly { get; init; }
 
     /// <summary>Keys whose meaning depends on <see cref="Kind"/>. A prepare has one key of the deciding shard. A commit
     /// has one key of each prepared shard, and a confirm one of each shard that has resolved its part. A resolve has
@@ -118,7 +123,8 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     internal override Guid? RetryDigest => TransactionDigest;
 
     internal override IEnumerable<KvRequest> Parts =>
-        Then.Concat(Else).Concat(Joined.SelectMany(part => part.Parts));
+        Else.IsEmpty && Joined.IsEmpty ? ImmutableCollectionsMarshal.AsArray(Then)!
+        : Then.Concat(Else).Concat(Joined.SelectMany(part => part.Parts));
 
     internal override IEnumerable<Touch> OwnFootprint =>
         If.Concat(Joined.SelectMany(part => part.If)).Select(compare => Touch.OfKey(compare.Key, Access.Read))

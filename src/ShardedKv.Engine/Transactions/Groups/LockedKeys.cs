@@ -44,6 +44,12 @@ internal static class LockedKeys
                select (new Guid(locked.Value.Span, bigEndian: true), new ValueChange(key, before, after));
     }
 
+    /// <summary>Whether a key in the range has been locked since this time or earlier.</summary>
+    /// <param name="time">The shard's time. Null stands for any.</param>
+    public static bool AnyLockedBy(OwnedShard shard, KeyRange range, LogTime? time, IStoreSnapshot snapshot) =>
+        snapshot.Scan(shard.LockPrefix, StoreKeys.EndOf(shard.LockPrefix)).Any(locked =>
+            range.Contains(Key.Of(StoreKeys.KeyOf(locked.Key))) && !(PartOf(shard, locked.Value, snapshot).Time > time));
+
     /// <summary>Whether a locked key in the range has passed its expiry time. Its transaction may still renew
     /// it.</summary>
     /// <param name="time">The shard's time in the snapshot.</param>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Wire;
@@ -55,6 +56,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     // after every entry.
     private readonly SortedSet<(LogTime Time, Guid Transaction)> aborts = [];
     private readonly SortedSet<(LogTime Time, Guid Transaction)> unconfirmed = [];
+    private LogTime? firstDue;
+    private bool hasChanged;
 
     public IReadOnlyDictionary<Guid, PreparedPart> Prepared => prepared;
 
@@ -84,6 +87,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// <summary>Clears the state in memory. Call it when all rows of the generation are deleted.</summary>
     public void Clear()
     {
+        hasChanged = true;
         prepared.Clear();
         locks.Clear();
         decided.Clear();
@@ -111,26 +115,31 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     public void Prepare(StepView step, ReadOnlySpan<byte> bytes, LogTime time, ApplyScope scope)
     {
         var (part, isNew) = (new PreparedPart(time, bytes.ToArray()), !prepared.ContainsKey(step.Transaction));
-        prepared[step.Transaction] = part;
+        (prepared[step.Transaction], hasChanged) = (part, true);
         var row = Row(new DecidedTransaction(time, part.Step, Decision.None, []));
         Put(StoreKeys.Transaction(preparedPrefix, step.Transaction), row, isNew, scope);
         var holder = step.Transaction.ToByteArray(bigEndian: true);
         foreach (var key in step.PartKeys)
         {
-            var isFree = !locks.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(key.Span);
-            locks[key.ToArray()] = step.Transaction;
-            Put(StoreKeys.Value(lockPrefix, key.Span), holder, isFree, scope);
+            // A key that is both compared and written comes twice.
+            ref var own = ref CollectionsMarshal.GetValueRefOrAddDefault(
+                locks.GetAlternateLookup<ReadOnlySpan<byte>>(), key.Span, out var wasLocked);
+            if (!wasLocked || own != step.Transaction)
+            {
+                own = step.Transaction;
+                Put(StoreKeys.Value(lockPrefix, key.Span), holder, !wasLocked, scope);
+            }
         }
     }
 
     /// <summary>Removes a prepared part and unlocks its keys.</summary>
     public void Release(Guid transaction, StepView step, StoreBatch batch)
     {
-        prepared.Remove(transaction);
+        hasChanged |= prepared.Remove(transaction);
         batch.Delete(StoreKeys.Transaction(preparedPrefix, transaction));
         foreach (var key in step.PartKeys)
         {
-            if (locks.Remove(key.ToArray()))
+            if (locks.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key.Span))
             {
                 batch.Delete(StoreKeys.Value(lockPrefix, key.Span));
             }
@@ -140,6 +149,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     public void Decide(Guid transaction, DecidedTransaction decision, ApplyScope scope)
     {
         var isNew = !Remove(transaction);
+        hasChanged = true;
         Add(transaction, decision);
         Put(StoreKeys.Transaction(decidedPrefix, transaction), Row(decision), isNew, scope);
     }
@@ -148,6 +158,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     {
         if (Remove(transaction))
         {
+            hasChanged = true;
             batch.Delete(StoreKeys.Transaction(decidedPrefix, transaction));
         }
     }
@@ -156,19 +167,17 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// or cleanup. It is null if the shard has neither.</summary>
     public LogTime? FirstDue(StoreLimits limits)
     {
-        if (prepared.Count + decided.Count == 0)
+        // The method is called for every shard after each entry, and most shards have not changed.
+        if (hasChanged)
         {
-            // This is the fast path, because the method is called for every shard after each entry.
-            return null;
+            (firstDue, hasChanged) = (Earlier(DueOfOldest(aborts, limits), DueOfOldest(unconfirmed, limits)), false);
+            foreach (var (transaction, part) in prepared)
+            {
+                firstDue = Earlier(firstDue, DueOf(transaction, part));
+            }
         }
 
-        var first = Earlier(DueOfOldest(aborts, limits), DueOfOldest(unconfirmed, limits));
-        foreach (var (transaction, part) in prepared)
-        {
-            first = Earlier(first, DueOf(transaction, part));
-        }
-
-        return first;
+        return firstDue;
     }
 
     public static PreparedPart ReadPrepared(ReadOnlyMemory<byte> row)

@@ -130,8 +130,9 @@ internal static class TransactionWrites
     /// <returns>A result that names the first failed comparison, if there is one.</returns>
     public static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
-        foreach (var (place, compare) in step.If.Index())
+        for (var place = 0; place < step.If.Count; place++)
         {
+            var compare = step.If[place];
             var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);
             var isThere = scope.TryGet(stored, out var row);
@@ -142,7 +143,7 @@ internal static class TransactionWrites
             }
         }
 
-        return new StepResult(Decision.None);
+        return StepResult.Nothing;
     }
 
     private static StepResult Commit(
@@ -199,7 +200,9 @@ internal static class TransactionWrites
         var (then, otherwise) =
             (TrialRun(step.Then, shard, time, limits, scope), TrialRun(step.Else, shard, time, limits, scope));
         shard.Transactions.Prepare(step, bytes.Span, time, scope);
-        return compared with { ThenRefused = then, ElseRefused = otherwise };
+        return then is null && otherwise is null
+            ? compared
+            : compared with { ThenRefused = then, ElseRefused = otherwise };
     }
 
     private static StepResult Resolve(
@@ -214,7 +217,7 @@ internal static class TransactionWrites
                 shard.Transactions.Decide(step.Transaction, givenUp, scope);
             }
 
-            return new StepResult(Decision.None);
+            return StepResult.Nothing;
         }
 
         if (step.IsParallel)
@@ -262,7 +265,7 @@ internal static class TransactionWrites
             }
         }
 
-        return new StepResult(Decision.None);
+        return StepResult.Nothing;
     }
 
     /// <summary>Finds the prepared parts and decisions of these shards that are overdue, so that a region can finish

@@ -4,23 +4,21 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Network;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Keeps requests from starving while one transaction after another locks their keys. Once a write has been
-/// refused for a long time, the leader holds back its next attempt, and submits it right after the step that unlocks
-/// its key, oldest first. Requests for several keys also reserve them (<see cref="LockWaiters{TOrigin}"/>).</summary>
-/// <remarks>
-/// <para><c>GroupReplica</c> owns an instance, which is not thread-safe. Holding back a write has the same effect as a
-/// delay in the network, so this state is not logged, and a new leader starts without it.</para>
-/// <para>There is deliberately no queue for all waiters. A key would then be idle until the first in the queue retries,
-/// whereas most writes succeed at their second attempt.</para>
-/// </remarks>
+/// <summary>Holds back the writes whose keys a transaction has locked, and submits them right after the step that
+/// unlocks those keys, oldest first. It does so if it foresees the lock (<see cref="LoggedLocks{TOrigin}"/>), or if the
+/// write has been refused for a long time. Such a starving request for several keys also reserves them
+/// (<see cref="LockWaiters{TOrigin}"/>).</summary>
+/// <remarks><c>GroupReplica</c> owns an instance, which is not thread-safe. Holding back a write has the same effect as
+/// a delay in the network, so this state is not logged, and a new leader starts without it.</remarks>
 /// <param name="submit">Submits a write to the log.</param>
 /// <param name="refuse">Answers a write without logging it.</param>
 internal sealed class LockedWrites<TOrigin>(
-    Action<TOrigin, ReadOnlyMemory<byte>> submit, Action<TOrigin, KvReply> refuse)
+    LoggedLocks<TOrigin> locks, Action<TOrigin, ReadOnlyMemory<byte>> submit, Action<TOrigin, KvReply> refuse)
     where TOrigin : notnull
 {
     /// <summary>A write is held back at most this long, because its key may have been unlocked just before it
@@ -34,10 +32,14 @@ internal sealed class LockedWrites<TOrigin>(
     private readonly LockWaiters<TOrigin> waiters = new();
 
     // The writes that are held back, the longest waiter first.
-    private readonly List<HeldAttempt> held = [];
+    private readonly List<Attempt> held = [];
 
     /// <summary>The number of writes that are held back.</summary>
     public int Count => held.Count;
+
+    /// <summary>Whether writes that do not starve are held too. Before <see cref="FeatureLevels.Lookups"/>, a step does
+    /// not say whether it may wait.</summary>
+    public bool HoldsAtOnce { get; set; }
 
     public LinkMap Links
     {
@@ -48,7 +50,11 @@ internal sealed class LockedWrites<TOrigin>(
     private TimeSpan HoldTimeout => Links.Fit(DefaultHoldTimeout, HoldRoundTrips);
 
     /// <summary>Call when applying an entry has refused a write because a key is locked.</summary>
-    public void Refused(TOrigin origin, MonotonicTime now) => waiters.Refused(origin, now);
+    public void Refused(TOrigin origin, MonotonicTime now)
+    {
+        waiters.Refused(origin, now);
+        locks.Refused(origin);
+    }
 
     /// <summary>Call when a read is retried after it found a key locked. A read of a single key needs no reservation,
     /// because it can ignore the locks of later transactions (<see cref="RetriedRead"/>).</summary>
@@ -68,138 +74,153 @@ internal sealed class LockedWrites<TOrigin>(
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command, MonotonicTime now)
     {
         var waiter = waiters.IsEmpty ? null : waiters.Find(origin);
-        var starves = waiter?.Starves(now) == true && held.Count < LockWaiters<TOrigin>.WaitersMax;
-        if ((!starves && held.Count == 0 && !waiters.HasReservations) || RequestOf(command) is not { } request)
+        var isQuiet = waiter is null && held.Count == 0 && !waiters.HasReservations && locks.IsEmpty;
+        if ((isQuiet && !CommandCodec.HasStep(command)) || RequestOf(command) is not { } request)
         {
             submit(origin, command);
             return;
         }
 
         var step = request.Step;
-        var locks = step?.Kind == StepKind.Prepare;
-        if (starves)
+        var write = new Attempt(
+            origin, command, KeysOf(LoggedFootprint.KeysOf(request)), step, now, waiter?.FirstRefusedAt ?? now)
         {
-            Hold(new HeldAttempt(waiter!, command, KeysOf(request), locks, now), now);
+            Starving = waiter?.Starves(now) == true && step is not { Joined.Count: > 0 } ? waiter : null,
+        };
+        if (write.Keys.Length > 0 && step?.GivesUp != true && held.Count < LockWaiters<TOrigin>.WaitersMax
+            && (write.Starving is not null || (HoldsAtOnce && IsBlocked(write))))
+        {
+            Hold(write, now);
+            return;
         }
-        else if (locks && waiters.AreReserved(KeysOf(request), waiter?.FirstRefusedAt ?? now, now))
+
+        Submit(write, now);
+        if (step is { Kind: StepKind.Resolve } && KeysOf(step.Keys) is [var first, ..] freed)
         {
-            RefuseAsLocked(origin, now);
-        }
-        else
-        {
-            submit(origin, command);
-            if (step is { Kind: StepKind.Resolve })
-            {
-                SubmitUnblocked([.. step.Keys.Select(Key.Of)], now);
-            }
+            locks.Resolved(origin, first);
+            SubmitUnblocked(freed, now);
         }
     }
 
     /// <inheritdoc cref="LockWaiters{TOrigin}.Committed"/>
-    public void Committed(ImmutableArray<TOrigin?> origins, LogIndex index) => waiters.Committed(origins, index);
+    public void Committed(ImmutableArray<TOrigin?> origins, LogIndex index)
+    {
+        waiters.Committed(origins, index);
+        locks.Committed(origins, index);
+    }
 
     /// <summary>Call when the store has applied every entry up to <paramref name="index"/>.</summary>
     public void Applied(LogIndex index, MonotonicTime now)
     {
+        locks.Applied(index);
         if (waiters.HasReservations)
         {
-            waiters.Applied(index).ForEach(write => SubmitUnblocked([.. write.LeavesFree], now));
+            waiters.Applied(index).ForEach(write => SubmitUnblocked(write.LeavesFree, now));
         }
     }
 
     public void Tick(MonotonicTime now)
     {
+        locks.Forget(HoldTimeout, now);
         if (!waiters.IsEmpty || held.Count > 0)
         {
-            Submit(write => HasPassed(HoldTimeout, write.At, now), now);
+            SubmitHeld(write => now.Milliseconds - write.At.Milliseconds >= HoldTimeout.TotalMilliseconds, now);
             waiters.Tick(now);
         }
     }
 
     /// <summary>Submits all held writes when the replica is about to stop, so that it answers them.</summary>
-    public void SubmitAll(MonotonicTime now) => Submit(static _ => true, now);
-
-    private static bool HasPassed(TimeSpan time, MonotonicTime since, MonotonicTime now) =>
-        now.Milliseconds - since.Milliseconds >= time.TotalMilliseconds;
+    public void SubmitAll(MonotonicTime now) => SubmitHeld(static _ => true, now);
 
     private static RequestView? RequestOf(ReadOnlyMemory<byte> command) =>
         GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Kind == GroupCommandKind.Write
             ? read.Write.Request
             : null;
 
-    private static Key[] KeysOf(in RequestView request) =>
-        [.. LoggedFootprint.KeysOf(request).Select(Key.Of).Distinct()];
+    /// <summary>Leaves out invalid keys, for which the shard will refuse the write.</summary>
+    private static Key[] KeysOf(IEnumerable<ReadOnlyMemory<byte>> keys) =>
+        [.. keys.Where(static bytes => Key.TryOf(bytes, out _)).Select(Key.Of)];
 
-    private void Hold(HeldAttempt write, MonotonicTime now)
+    private bool IsBlocked(Attempt write) => locks.Block(write.Keys, write.Step?.Transaction);
+
+    private void Hold(Attempt write, MonotonicTime now)
     {
-        var waiter = write.Waiter;
+        held.Insert(held.FindLastIndex(other => other.Since <= write.Since) + 1, write);
+        if (write.Starving is not { } waiter)
+        {
+            return;
+        }
+
         waiter.RecordRetry(now);
         waiter.IsInFlight = true;
-        if (write.Keys.Length > 1)
+        if (write.Keys.ToHashSet() is { Count: > 1 } keys)
         {
-            waiters.Reserve(waiter, write.Keys.ToHashSet().Contains);
+            waiters.Reserve(waiter, keys.Contains);
             waiter.LeavesFree = write.Locks ? [] : write.Keys;
         }
 
-        held.Insert(held.FindLastIndex(other => other.Waiter.FirstRefusedAt <= waiter.FirstRefusedAt) + 1, write);
         if (waiter.WasKeyFreed && !MustYield(write, now))
         {
             // No younger transaction can have locked that key again, so there may be nothing left to wait for.
-            Submit(other => ReferenceEquals(other, write), now);
+            SubmitHeld(other => ReferenceEquals(other, write), now);
         }
     }
 
-    /// <summary>Submits the held writes that wait for these unlocked keys. A write stays held if a prepare that is
-    /// submitted before it would lock one of its keys again.</summary>
-    private void SubmitUnblocked(HashSet<Key> free, MonotonicTime now)
+    /// <summary>Submits the held writes that wait for these unlocked keys. A write stays held if another of its keys is
+    /// locked, or if a prepare that is submitted before it locks one again.</summary>
+    private void SubmitUnblocked(Key[] freed, MonotonicTime now)
     {
-        waiters.Freed(free);
-        HashSet<Key> locked = [];
-        Submit(
-            write =>
-            {
-                var goes = free.Overlaps(write.Keys) && !locked.Overlaps(write.Keys) && !MustYield(write, now);
-                locked.UnionWith(goes && write.Locks ? write.Keys : []);
-                return goes;
-            },
-            now);
+        waiters.Freed(freed);
+        if (held.Count > 0)
+        {
+            var free = freed.ToHashSet();
+            SubmitHeld(write => free.Overlaps(write.Keys) && !IsBlocked(write) && !MustYield(write, now), now);
+        }
     }
 
-    private bool MustYield(HeldAttempt write, MonotonicTime now) =>
-        write.Locks && waiters.AreReserved(write.Keys, write.Waiter.FirstRefusedAt, now);
+    private bool MustYield(Attempt write, MonotonicTime now) =>
+        write.Locks && waiters.HasReservations && waiters.AreReserved(write.Keys, write.Since, now);
 
-    private void RefuseAsLocked(TOrigin origin, MonotonicTime now)
-    {
-        waiters.Refused(origin, now);
-        refuse(origin, KeyLocked.Instance);
-    }
-
-    /// <summary>Submits the selected held writes, but refuses a prepare whose keys an older request has
-    /// reserved.</summary>
     /// <param name="goes">Selects the writes. It is called once for each, the longest waiter first.</param>
-    private void Submit(Predicate<HeldAttempt> goes, MonotonicTime now) => held.RemoveAll(write =>
+    private void SubmitHeld(Predicate<Attempt> goes, MonotonicTime now) => held.RemoveAll(write =>
     {
-        if (!goes(write))
+        var isChosen = goes(write);
+        if (isChosen)
         {
-            return false;
+            Submit(write, now);
         }
 
-        if (MustYield(write, now))
-        {
-            RefuseAsLocked(write.Waiter.Origin, now);
-        }
-        else
-        {
-            write.Waiter.WasKeyFreed = false;
-            submit(write.Waiter.Origin, write.Command);
-        }
-
-        return true;
+        return isChosen;
     });
 
-    /// <summary>An attempt of a write that is being held back.</summary>
-    /// <param name="Locks">Whether the write is a prepare, which leaves its keys locked.</param>
+    /// <summary>Submits the write, but refuses a prepare whose keys an older request has reserved.</summary>
+    private void Submit(Attempt write, MonotonicTime now)
+    {
+        if (MustYield(write, now))
+        {
+            waiters.Refused(write.Origin, now);
+            refuse(write.Origin, KeyLocked.Instance);
+            return;
+        }
+
+        write.Starving?.WasKeyFreed = false;
+        submit(write.Origin, write.Command);
+        if (write.Locks)
+        {
+            locks.Prepared(write.Origin, write.Step!.Transaction, write.Keys, now);
+        }
+    }
+
+    /// <summary>One attempt of a write.</summary>
     /// <param name="At">When this attempt arrived.</param>
-    private sealed record HeldAttempt(
-        LockWaiters<TOrigin>.Waiter Waiter, ReadOnlyMemory<byte> Command, Key[] Keys, bool Locks, MonotonicTime At);
+    /// <param name="Since">When the write began to wait, which may have been in an earlier attempt.</param>
+    private sealed record Attempt(
+        TOrigin Origin, ReadOnlyMemory<byte> Command, Key[] Keys, StepView? Step, MonotonicTime At, MonotonicTime Since)
+    {
+        /// <summary>Null unless the write has been refused for a long time.</summary>
+        public LockWaiters<TOrigin>.Waiter? Starving { get; init; }
+
+        /// <summary>Whether the write is a prepare, which leaves its keys locked.</summary>
+        public bool Locks => Step?.Kind == StepKind.Prepare;
+    }
 }

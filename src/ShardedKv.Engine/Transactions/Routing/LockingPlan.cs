@@ -3,15 +3,14 @@ using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Engine.Transactions;
 
-/// <summary>Decides which parts of a transaction are locked one after another, and how much time that needs.</summary>
-/// <remarks>Locking many distant shards in order would outlast the default deadline. Such a transaction waits for locks
-/// only at some parts, called gates: its first part, where similar transactions queue up, and the parts that earlier
-/// attempts found locked. It prepares the gates in order, and then all other parts at once without waiting. This cannot
-/// deadlock, because it holds only earlier shards whenever it waits. After three failed attempts every part is a gate,
-/// so it cannot starve either.</remarks>
-/// <param name="participants">The number of parts that must be prepared.</param>
+/// <summary>Decides at which parts an attempt waits for locks, and how much time that needs.</summary>
+/// <remarks>These parts are called gates. An attempt prepares its gates in shard order, and then all other parts at
+/// once without waiting. It holds only earlier shards whenever it waits, so transactions cannot deadlock. The first
+/// attempt has no gates, and takes one round. Later ones wait at the first part, where similar transactions queue up,
+/// and where keys were found locked. Locking every part in order could outlast the deadline, so that comes only after
+/// three failed attempts. A transaction therefore cannot starve either.</remarks>
 /// <param name="timeAllowed">The time until the transaction's deadline.</param>
-internal sealed class LockingPlan(int participants, LinkMap links, TimeSpan timeAllowed)
+internal sealed class LockingPlan(LinkMap links, TimeSpan timeAllowed)
 {
     /// <summary>A prepare travels to the leader and back, and may wait for another entry's commit before its own.
     /// </summary>
@@ -26,32 +25,24 @@ internal sealed class LockingPlan(int participants, LinkMap links, TimeSpan time
 
     private static readonly TimeSpan NearStep = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Gates are used if locking in order would take longer than this, which is half of the default
-    /// deadline.</summary>
-    private static readonly TimeSpan InOrderMax = TimeSpan.FromSeconds(5);
+    private int _failures;
 
-    private readonly TimeSpan step = links.Fit(NearStep, StepRoundTrips);
-    private int failures;
+    /// <summary>The indexes of the parts at which the next attempt waits for locks.</summary>
+    public ImmutableSortedSet<int> Gates { get; private set; } = [];
 
-    public bool UsesGates => participants * step > InOrderMax;
-
-    /// <summary>The indexes of the parts at which the next attempt waits for locks, if <see cref="UsesGates"/> is
-    /// true.</summary>
-    public ImmutableSortedSet<int> Gates { get; private set; } = [0];
-
-    /// <summary>Returns the ID for an attempt with this many sequential steps before its commit. The ID tells the
-    /// shards how much extra time to allow.</summary>
-    public Guid AttemptId(Guid unique, int steps)
+    /// <summary>Returns the ID for the next attempt. It tells the shards how much extra time to allow.</summary>
+    public Guid AttemptId(Guid unique)
     {
-        var extra = (steps - UsualSteps) * step;
+        var extra = (Gates.Count + 1 - UsualSteps) * links.Fit(NearStep, StepRoundTrips);
         return ExtendedAttemptId.IdFor(unique, extra < timeAllowed ? extra : timeAllowed);
     }
 
-    /// <summary>Adds gates after an attempt has prepared only these parts, and has found the others locked.</summary>
-    public void AddGates(ImmutableSortedSet<int> prepared)
+    /// <summary>Adds gates after an attempt that has prepared only some of its parts.</summary>
+    /// <param name="participants">The number of parts that the next attempt must prepare.</param>
+    public void AddGates(int participants, IEnumerable<int> prepared)
     {
         var all = Enumerable.Range(0, participants);
-        Gates = Gates.Union(++failures switch
+        Gates = Gates.Union(all.Take(1)).Union(++_failures switch
         {
             1 => all.Except(prepared).Take(FirstGatesMax),
             2 => all.Except(prepared),

@@ -9,9 +9,9 @@ namespace ShardedKv.Engine.Transactions;
 /// <para>The first shard to commit decides the transaction. Each shard records the decision as only the last shard
 /// otherwise does, so the rules for recovery, backups and reads stay the same. Only an abort is harder: every shard
 /// must promise not to commit.</para>
-/// <para>A round could also be saved by replying after an ordinary commit and applying the other parts later. But those
-/// parts would need their revisions in advance, and every watch, session read and backup would have to wait at the
-/// gaps.</para>
+/// <para>It is only for senders that want the operations' replies between distant nodes. Others get their answer after
+/// an ordinary commit. To answer these senders then, the other parts would need their revisions in advance, and every
+/// watch, session read and backup would have to wait at the gaps.</para>
 /// </remarks>
 /// <param name="reserved">The request ID that the last shard reserves, or null if the transaction has no ID.</param>
 internal sealed class ParallelCommit(

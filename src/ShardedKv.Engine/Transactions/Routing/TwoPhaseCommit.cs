@@ -11,8 +11,8 @@ namespace ShardedKv.Engine.Transactions;
 /// <summary>The frame of a two-phase commit. Each shard but the last one prepares its part, the last one
 /// decides, and then the others apply their parts. <see cref="TransactionWrites"/> has the shards' side of this
 /// protocol.</summary>
-/// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass supplies
-/// <see cref="FirstSteps"/>, and gets each reply in <see cref="HandleBeforeDecision"/> until it calls
+/// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass queues its
+/// steps from <see cref="Begin()"/> on, and gets each reply in <see cref="HandleBeforeDecision"/> until it calls
 /// <see cref="Committed"/> or <see cref="ApplyTheRest"/>, or sets <see cref="Result"/>.</remarks>
 internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 {
@@ -26,8 +26,14 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     public override KvReply? Answer => Result;
 
     /// <summary>Whether the transaction was applied and all shards have answered, but one of them no longer knows the
-    /// results of its operations.</summary>
-    public bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.HasLostResults);
+    /// results that the sender wants.</summary>
+    public bool HasLostReplies => unresolved == 0 && !transaction.OutcomeOnly
+        && Parts.Exists(part => part.HasLostResults && part.IndexesIn(decided).Count > 0);
+
+    /// <summary>Whether the answer may come before the participants have applied their parts. It needs
+    /// <see cref="FeatureLevels.Lookups"/>, from which on all that could miss those parts waits for their locks, and
+    /// leaders hold such requests instead of refusing them.</summary>
+    public bool MayAnswerEarly { get; init; }
 
     protected Transaction Transaction => transaction;
 
@@ -70,7 +76,11 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
             ];
         }
 
-        return FirstSteps();
+        // The first steps have the part numbers from zero on, in order.
+        Begin();
+        KvRequest[] steps = [.. PendingParts.Select(step => step.Request)];
+        PendingParts.Clear();
+        return steps;
     }
 
     public override KvRequest? HandleReply(int part, KvReply reply)
@@ -78,28 +88,30 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         seen = seen.With(reply.Mark);
         if (unresolved == 0)
         {
-            return HandleBeforeDecision(part, reply);
+            HandleBeforeDecision(part, reply);
+        }
+        else
+        {
+            HandleResolveReply(Parts[part], reply);
         }
 
-        HandleResolveReply(Parts[part], reply);
         return null;
     }
 
-    /// <summary>Returns the ID of the first attempt. It is the same at every node if the transaction has a request ID,
-    /// and random otherwise.</summary>
-    protected static Guid FirstId(Transaction transaction, Func<SessionId> newId) =>
-        transaction.Id is { } id ? SessionStamp.TransactionId(id, transaction.Key) : newId().Value;
+    protected abstract void Begin();
 
-    protected abstract IReadOnlyList<KvRequest> FirstSteps();
-
-    /// <inheritdoc cref="HandleReply"/>
-    protected abstract KvRequest? HandleBeforeDecision(int part, KvReply reply);
+    protected abstract void HandleBeforeDecision(int part, KvReply reply);
 
     /// <summary>Combines the results of several parts into the transaction's first failed comparison, and a refused
     /// operation for each branch that has one.</summary>
     protected StepResult CombineResults(params IEnumerable<StepResult?> results)
     {
-        List<StepResult> known = [.. results.OfType<StepResult>()];
+        List<StepResult> known = [.. results.OfType<StepResult>().Where(result => result.HasFindings)];
+        if (known.Count == 0)
+        {
+            return StepResult.Nothing;
+        }
+
         var conflict = known.Min(result => result.ConflictIndex ?? FirstComparisonOf(result.Conflict));
         return new StepResult(Decision.None)
         {
@@ -113,7 +125,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     }
 
     protected TransactionStep Prepare(TransactionPart part) =>
-        part.Step(StepKind.Prepare, Attempt) with { Keys = [Decider.Key] };
+        part.Step(StepKind.Prepare, Attempt) with { Keys = [Decider.Key], IsAttempt = true };
 
     /// <param name="found">The combined results of the participants' prepares.</param>
     protected TransactionStep Commit(StepResult found) => Decider.Step(StepKind.Commit, Attempt) with
@@ -190,12 +202,21 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     protected void ApplyTheRest(StepResult outcome)
     {
         (decided, firstConflict) = (outcome.Decision, outcome.Conflict);
-        foreach (var (place, part) in Parts.Index().Where(one => !one.Item.IsResolved))
+        var rest = Parts.FindAll(part => !part.IsResolved);
+
+        // A shard gives a write its revision only when it applies it, so a sender that wants the replies must wait.
+        if (rest.Count > 0 && MayAnswerEarly && Decider.HasDecided
+            && (transaction.OutcomeOnly || rest.TrueForAll(part => part.IndexesIn(decided).Count == 0)))
         {
-            unresolved++;
-            PendingParts.Enqueue((place, Apply(part)));
+            // The answer ends a numbered write, and a shard may refuse its number from then on.
+            var resolves = rest.Select(part => transaction.Number is null ? Apply(part) : Resolve(part, decided));
+            Sequel = new RemainingParts([.. resolves], [.. Confirmations()]);
+            Result = Done(Parts.Where(part => part.IsResolved));
+            return;
         }
 
+        unresolved = rest.Count;
+        rest.ForEach(part => PendingParts.Enqueue((Parts.IndexOf(part), Apply(part))));
         if (unresolved == 0)
         {
             Finish();
@@ -228,36 +249,35 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         }
     }
 
-    /// <summary>Builds the step that lets a shard forget its decision. It needs no request ID, because nobody waits for
-    /// it and repeating it changes nothing.</summary>
-    private TransactionStep Confirm(TransactionPart decider) => new(decider.Key, StepKind.Acknowledge, Attempt)
-    {
-        Keys = [.. Parts.Where(part => part != decider).Select(part => part.Key)],
-    };
+    /// <summary>Builds the steps that let the shards forget their decision. They need no request ID, because nobody
+    /// waits for them and repeating them changes nothing.</summary>
+    private IEnumerable<TransactionStep> Confirmations() =>
+        from decider in Parts
+        where decider.HasDecided && Parts.Count > 1 + (Decider.Result?.Joined.Count ?? 0)
+        select new TransactionStep(decider.Key, StepKind.Acknowledge, Attempt)
+        {
+            Keys = [.. Parts.Where(part => part != decider).Select(part => part.Key)],
+        };
 
     private void Finish()
     {
-        if (Parts.Count > 1 + (Decider.Result?.Joined.Count ?? 0))
-        {
-            QueueCleanUps(Parts.Where(part => part.HasDecided).Select(Confirm));
-        }
+        QueueCleanUps(Confirmations());
+        Result = HasLostReplies
+            ? new OutcomeUnknown(
+                "the transaction was applied, but a shard finished its part by itself and has not kept the results")
+            : Done(Parts);
+    }
 
-        if (HasLostReplies)
-        {
-            Result = new OutcomeUnknown(
-                "the transaction was applied, but a shard finished its part by itself and has not kept the results");
-            return;
-        }
-
+    private KvReply Done(IEnumerable<TransactionPart> applied)
+    {
         var replies = new KvReply[decided == Decision.Then ? transaction.Then.Length : transaction.Else.Length];
-        foreach (var part in Parts)
+        foreach (var part in applied)
         {
             if (part.Result!.ThenRefused is var (key, _))
             {
-                Result = new OutcomeUnknown(
+                return new OutcomeUnknown(
                     $"the transaction committed, but the shard of '{key}' could not apply its part: "
                     + "the key changed while it was locked, which a restore can cause");
-                return;
             }
 
             foreach (var (place, stored) in part.IndexesIn(decided).Zip(part.Result.Replies))
@@ -266,6 +286,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
             }
         }
 
-        Result = new TransactionDone(firstConflict, [.. replies]) { Seen = seen };
+        return transaction.OutcomeOnly
+            ? new TransactionDone(firstConflict, [])
+            : new TransactionDone(firstConflict, [.. replies]) { Seen = seen };
     }
 }

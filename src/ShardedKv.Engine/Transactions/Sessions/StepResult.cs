@@ -16,6 +16,9 @@ internal sealed record StepResult(Decision Decision)
 {
     private const int JoinedField = 8;
 
+    /// <summary>The most common result, in which nothing is decided, has failed or was applied.</summary>
+    public static StepResult Nothing { get; } = new(Decision.None);
+
     /// <summary>The key of the first comparison that failed, or null if all of them hold.</summary>
     public Key? Conflict { get; init; }
 
@@ -30,7 +33,7 @@ internal sealed record StepResult(Decision Decision)
     public (Key Key, StoredReply Why)? ElseRefused { get; init; }
 
     /// <summary>The replies of the operations that were applied, in their order.</summary>
-    public List<StoredReply> Replies { get; init; } = [];
+    public IReadOnlyList<StoredReply> Replies { get; init; } = [];
 
     /// <summary>For a commit with <see cref="TransactionStep.IsAttempt"/>, the attempt that was decided, which is an
     /// earlier one if the transaction is a retry. It is null if the attempt had been aborted before its commit
@@ -53,11 +56,20 @@ internal sealed record StepResult(Decision Decision)
     /// <summary>Whether the decision is for one of the two branches.</summary>
     public bool IsCommit => Decision is Decision.Then or Decision.Else;
 
+    /// <summary>Whether a comparison has failed, or an operation was refused.</summary>
+    public bool HasFindings =>
+        Conflict is not null || ConflictIndex is not null || ThenRefused is not null || ElseRefused is not null;
+
     public StoredReply ToStored() => new(ReplyKind.StepDone, (long)Decision, Encode());
 
     /// <summary>Encodes everything except the decision, which is stored as the reply's number.</summary>
     public byte[] Encode()
     {
+        if (ReferenceEquals(this, Nothing))
+        {
+            return [];
+        }
+
         byte[] then = ThenRefused is var (thenKey, thenWhy) ? Encode(thenKey, thenWhy) : [];
         byte[] otherwise = ElseRefused is var (elseKey, elseWhy) ? Encode(elseKey, elseWhy) : [];
         var replies = BatchReplies.Encode(Replies);
@@ -96,6 +108,11 @@ internal sealed record StepResult(Decision Decision)
     /// <exception cref="CoreFormatException">The reply does not contain a valid result.</exception>
     public static StepResult Of(StepDone done)
     {
+        if (done is { Number: (long)Decision.None, Value.IsEmpty: true })
+        {
+            return Nothing;
+        }
+
         var fields = new WireFields(done.Value);
         var (conflict, then, otherwise) = (fields.Bytes(1), fields.Bytes(2), fields.Bytes(3));
         var (replies, attempt, found) = (fields.Bytes(4), fields.Id(5), fields.Bytes(6));

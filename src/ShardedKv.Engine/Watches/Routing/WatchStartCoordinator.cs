@@ -21,7 +21,10 @@ internal sealed class WatchStartCoordinator(Watch watch) : Coordinator
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         var shards = RangeShards.Of(watch.Range, configuration, hashing);
-        parts = [.. shards.Select(shard => new ProbeShard(watch.Range, shard.Range))];
+
+        // These are the same keys, but a probe waits for their locks even if the watch has no bounds.
+        var keys = watch.Range with { From = watch.Range.From ?? Key.FromText("\0") };
+        parts = [.. shards.Select(shard => new ProbeShard(keys, shard.Range))];
         missing = parts.Length;
         return parts;
     }
