@@ -28,6 +28,8 @@ public sealed class TransactionTests
             new([], [new Put(B, value), new Increment(A)], []),
             new([], [], []),
             new([], [new Put(B, value), new GetAndDelete(B), new GetAndDelete(B)], []),
+            new([new(B, new IfAbsent())], [new Put(B, value), new Get(C)], []) { OutcomeOnly = true },
+            new([new(B, new IfAbsent())], [], [new Delete(B)]) { OutcomeOnly = true },
         ];
 
         foreach (var transaction in transactions)

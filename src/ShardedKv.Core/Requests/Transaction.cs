@@ -60,8 +60,8 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     /// <summary>
     /// Asks only which list ran, so the reply has no <see cref="TransactionDone.Replies"/> and no session token. Across
-    /// groups, it then comes one round sooner: as soon as the outcome is durable, and while the other shards still apply
-    /// their parts. Reads, writes and new watches of those keys wait for that, so they never miss the transaction.
+    /// groups, it then comes one round sooner: as soon as the outcome is durable, while other shards still apply their
+    /// parts. Reads, writes and new watches of those keys wait for that, so they never miss the transaction.
     /// </summary>
     /// <remarks>A view with a session ignores it, because it needs the token. A retry with the same ID may set it
     /// differently.</remarks>

@@ -15,8 +15,8 @@ namespace ShardedKv;
 /// </remarks>
 public static class KvUpdates
 {
-    /// <summary>So many attempts are followed by no pause. The call waits for older ones instead, and its reads wait for
-    /// locked keys.</summary>
+    /// <summary>So many attempts are followed by no pause. The call waits for older ones instead, and its reads wait
+    /// for locked keys.</summary>
     private const int EagerAttemptsMax = 3;
 
     /// <summary>While a call takes turns, its pause does not grow. Otherwise a call that has lost often would have the

@@ -131,8 +131,8 @@ internal sealed class CoordinatorRunner<TClient>(
         }
     }
 
-    private PendingRequest<TClient> InBackground(KvRequest request, MonotonicTime now) =>
-        table.NewInternal(request, now.Milliseconds + (long)options.ScanTimeout.TotalMilliseconds, static (_, _) => { });
+    private PendingRequest<TClient> InBackground(KvRequest request, MonotonicTime now) => table.NewInternal(
+        request, now.Milliseconds + (long)options.ScanTimeout.TotalMilliseconds, static (_, _) => { });
 
     private void StartCleanUp(KvRequest request, MonotonicTime now)
     {

@@ -161,7 +161,7 @@ internal sealed class ShardCaller<TClient>(
 
                 outbox.Complete(request, answer, now);
                 break;
-            case KeyLocked { ShardTime: not null } when request is { IsWrite: false, Attempts: <= EagerReadAttemptsMax }:
+            case KeyLocked { ShardTime: not null } when !request.IsWrite && request.Attempts <= EagerReadAttemptsMax:
                 Attempt(request, now);
                 break;
             default:

@@ -55,7 +55,7 @@ internal static class CostTable
         }
     }
 
-    /// <summary>Measures only the transactions over two shards, and over shorter links, which takes less time.
+    /// <summary>Measures only the requests for two shards, and over shorter links, which takes less time.
     /// </summary>
     /// <param name="etcd">Its members run already. Null leaves etcd out.</param>
     /// <returns>Round trips, by the operation's name and then in the order of the columns.</returns>
@@ -64,7 +64,7 @@ internal static class CostTable
     {
         const int Near = 5, Far = 55;
         Operation[] operations = [.. OperationsOf(cluster, await cluster.SettleAsync())
-            .Where(operation => operation.Name.StartsWith("Transaction in two", StringComparison.Ordinal))];
+            .Where(operation => operation.Name.Contains(" in two ", StringComparison.Ordinal))];
         await MeasureAsync(cluster, etcd, operations, WarmupPasses);
         await cluster.DelayAsync(Near);
         await Task.Delay(AdaptTime, cluster.Stop);
@@ -93,6 +93,7 @@ internal static class CostTable
             Writing("Transaction in one shard", first),
             Writing("Transaction in two shards of one group", sibling),
             Writing("Transaction in two groups", distant),
+            Writing("Transaction in two groups, outcome only", distant, outcomeOnly: true),
             new("Get of two keys in two groups",
                 _ => new GetMany([Key.FromText($"{first}put"), Key.FromText($"{distant}put")]),
                 _ => EtcdMembers.Transaction(writes: false, "put", "listed/0")),
@@ -100,9 +101,12 @@ internal static class CostTable
                 _ => new Scan(KeyRange.Prefix("listed/")) { Limit = 10 }, _ => EtcdMembers.FirstTen("listed/")),
         ];
 
-        Operation Writing(string title, string second) => new(
+        Operation Writing(string title, string second, bool outcomeOnly = false) => new(
             title,
-            name => new Transaction([], [PutOf($"{first}{name}-1"), PutOf($"{second}{name}-2")], []),
+            name => new Transaction([], [PutOf($"{first}{name}-1"), PutOf($"{second}{name}-2")], [])
+            {
+                OutcomeOnly = outcomeOnly,
+            },
             name => EtcdMembers.Transaction(writes: true, $"{name}-1", $"{name}-2"));
     }
 

@@ -4,13 +4,13 @@ using ShardedKv.EndToEnd.Benchmarks.Networks;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <summary>Counts the round trips between nodes for a transaction over two shards, as <see cref="CostTable"/> does.
+/// <summary>Counts the round trips between nodes for the requests over two shards, as <see cref="CostTable"/> does.
 /// </summary>
 /// <remarks>The count does not depend on the machine's speed, so the builds run one after the other.</remarks>
 internal static class RoundTripsPart
 {
     /// <summary>The store's columns of the table. Those of etcd follow them in the same order.</summary>
-    private static readonly (string Name, double GoalMax)[] Places = [("leader here", 2), ("leader elsewhere", 4)];
+    private static readonly string[] Places = ["leader here", "leader elsewhere"];
 
     public static async Task RunAsync(PeersOptions options, TestFolder folder, Rounds rounds)
     {
@@ -24,8 +24,9 @@ internal static class RoundTripsPart
 
         // A count is a whole number, apart from the noise of its measurement.
         rounds.Findings.AddRange(builds[0].SelectMany(row => Places.Select((place, column) => new Finding(
-            $"{row.Key}, {place.Name}, in round trips", [.. builds.Select(costs => costs[row.Key][column])],
-            place.GoalMax, options.HasPeers ? row.Value[Places.Length + column] : null, Tolerance: 0.5))));
+            $"{row.Key}, {place}, in round trips", [.. builds.Select(costs => costs[row.Key][column])],
+            column == 0 ? null : row.Key.StartsWith("Transaction in two groups", StringComparison.Ordinal) ? 3 : 2,
+            options.HasPeers ? row.Value[Places.Length + column] : null, Tolerance: 0.5))));
     }
 
     private static async Task<Dictionary<string, double[]>> MeasureAsync(

@@ -9,7 +9,8 @@ internal static class ReplyMatch
 {
     /// <summary>Whether a reply says the same as the whole one, as far as its request has asked.</summary>
     public static bool Fits(KvRequest request, KvReply whole, KvReply told) =>
-        (request, whole, told) is (Transaction { OutcomeOnly: true }, TransactionDone a, TransactionDone { Replies: [] } b)
+        request is Transaction { OutcomeOnly: true } && whole is TransactionDone a
+        && told is TransactionDone { Replies: [] } b
             ? a.Conflict == b.Conflict
             : Same(whole, told);
 

@@ -38,6 +38,22 @@ public abstract class TransactionEndpointTests(Serving serving)
     }
 
     [Fact]
+    public async Task A_minimal_answer_has_only_the_outcome_unless_a_session_needs_its_token()
+    {
+        await using var served = await StartAsync();
+        const string Counting = """{"then":[{"op":"increment","key":"a"},{"op":"increment","key":"b"}]}""";
+        const string Prefer = "Prefer: wait=5, Return=minimal\r\n";
+        var token = (await AskAsync(served, Counting)).Header("Session-Token");
+
+        var minimal = await AskAsync(served, Counting, headers: Prefer);
+        var inSession = await AskAsync(served, Counting, headers: $"{Prefer}Session-Token: {token}\r\n");
+
+        Assert.Equal(("{\"held\":true,\"replies\":[\n]}\n", null), (minimal.Body, minimal.Header("Session-Token")));
+        Assert.Contains("\"value\":\"3\"", inSession.Body, StringComparison.Ordinal);
+        Assert.NotEqual(token, inSession.Header("Session-Token"));
+    }
+
+    [Fact]
     public async Task An_operation_that_is_refused_is_named_and_nothing_is_done()
     {
         await using var served = await StartAsync();

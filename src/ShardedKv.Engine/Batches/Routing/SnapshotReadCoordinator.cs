@@ -14,8 +14,8 @@ namespace ShardedKv.Engine.Batches;
 /// the snapshot guarantee.</remarks>
 internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId) : Coordinator
 {
-    /// <summary>After this many current reads a transaction takes over. Reads are tried first because a transaction writes to
-    /// the log of every shard.</summary>
+    /// <summary>After this many current reads a transaction takes over. Reads are tried first because a transaction
+    /// writes to the log of every shard.</summary>
     private const int ReadsMax = 4;
 
     /// <summary>How often a read tries a locked key, which takes about a tenth of a second. A read that waits longer

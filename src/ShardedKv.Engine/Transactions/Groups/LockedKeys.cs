@@ -48,7 +48,8 @@ internal static class LockedKeys
     /// <param name="time">The shard's time. Null stands for any.</param>
     public static bool AnyLockedBy(OwnedShard shard, KeyRange range, LogTime? time, IStoreSnapshot snapshot) =>
         snapshot.Scan(shard.LockPrefix, StoreKeys.EndOf(shard.LockPrefix)).Any(locked =>
-            range.Contains(Key.Of(StoreKeys.KeyOf(locked.Key))) && !(PartOf(shard, locked.Value, snapshot).Time > time));
+            range.Contains(Key.Of(StoreKeys.KeyOf(locked.Key)))
+            && !(PartOf(shard, locked.Value, snapshot).Time > time));
 
     /// <summary>Whether a locked key in the range has passed its expiry time. Its transaction may still renew
     /// it.</summary>

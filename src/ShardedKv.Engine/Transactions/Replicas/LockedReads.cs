@@ -54,7 +54,8 @@ internal sealed class LockedReads<TOrigin>(LoggedLocks<TOrigin> locks, Action<TO
     {
         { ReadAt: ReadTier.EventualTier or ReadTier.SessionTier } => [],
         Get or RetriedRead { Read: Get } => locks.HolderOf(read.Key) is { } holder ? [holder] : [],
-        ShardQuery { WasLocked: true } query when query.KeysToReserve(hashing) is { } keys => [.. locks.HoldersOf(keys)],
+        ShardQuery { WasLocked: true } query when query.KeysToReserve(hashing) is { } keys =>
+            [.. locks.HoldersOf(keys)],
         _ => [],
     };
 }

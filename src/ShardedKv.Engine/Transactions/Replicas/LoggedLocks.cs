@@ -6,8 +6,8 @@ namespace ShardedKv.Engine.Transactions;
 
 /// <summary>Follows the prepares and resolves that a leader submits, to foresee which keys are locked at the end of its
 /// log. A request can then wait for exactly as long as it must, instead of being refused and sent again.</summary>
-/// <remarks>This is only a forecast, because a step can be refused when it is applied. So it only ever delays a request,
-/// and forgets each lock after a short time. The shards' own locks keep transactions correct.</remarks>
+/// <remarks>This is only a forecast, because a step can be refused when it is applied. So it only ever delays a
+/// request, and forgets each lock after a short time. The shards' own locks keep transactions correct.</remarks>
 internal sealed class LoggedLocks<TOrigin>
     where TOrigin : notnull
 {

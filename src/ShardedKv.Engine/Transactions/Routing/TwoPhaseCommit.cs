@@ -11,8 +11,8 @@ namespace ShardedKv.Engine.Transactions;
 /// <summary>The frame of a two-phase commit. Each shard but the last one prepares its part, the last one
 /// decides, and then the others apply their parts. <see cref="TransactionWrites"/> has the shards' side of this
 /// protocol.</summary>
-/// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass queues its
-/// steps from <see cref="Begin()"/> on, and gets each reply in <see cref="HandleBeforeDecision"/> until it calls
+/// <remarks>This class splits the transaction into parts and handles everything after the decision. A subclass queues
+/// its steps from <see cref="Begin()"/> on, and gets each reply in <see cref="HandleBeforeDecision"/> until it calls
 /// <see cref="Committed"/> or <see cref="ApplyTheRest"/>, or sets <see cref="Result"/>.</remarks>
 internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 {

@@ -6,8 +6,8 @@ namespace ShardedKv.Engine.Watches;
 
 /// <summary>Asks a shard's leader for its newest revision. The reply is <see cref="Watched"/> without changes, or
 /// <see cref="Compacted"/> if the shard keeps no changes.</summary>
-/// <param name="Range">The keys that will be watched. The reply waits for the transactions that have locked one of them,
-/// because those may have been acknowledged. With <see cref="KeyRange.All"/> it does not wait.</param>
+/// <param name="Range">The keys that will be watched. The reply waits for the transactions that have locked one of
+/// them, because those may have been acknowledged. With <see cref="KeyRange.All"/> it does not wait.</param>
 internal sealed record ProbeShard(KeyRange Range, RoutingRange Shard) : ShardQuery(default(Key))
 {
     internal override RequestType Type => RequestTypes.Watch;
