@@ -29,6 +29,9 @@ internal abstract class Coordinator
     /// <see cref="Begin"/>.</summary>
     public TimeSpan TimeAllowed { get; set; }
 
+    /// <summary>The cluster's feature level. The router sets this before it calls <see cref="Begin"/>.</summary>
+    public int Level { get; set; }
+
     /// <summary>Returns the first request of each part. A request's index in the list is the number of its
     /// part.</summary>
     /// <param name="hashing">Which part of a key decides its shard.</param>

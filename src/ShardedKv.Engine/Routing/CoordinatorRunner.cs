@@ -25,7 +25,6 @@ internal sealed class CoordinatorRunner<TClient>(
         ? new TransactionCoordinator(transaction, newId)
         {
             MayCommitInParallel = options.CommitsInParallel(caller.Links),
-            MayAnswerEarly = routes.Meta.FeatureLevel >= FeatureLevels.Lookups,
             MayJoin = routes.Meta.FeatureLevel >= FeatureLevels.Lookups
                 && options.LeaseStatus?.Invoke().Unrevoked.IsEmpty != false,
         }
@@ -46,7 +45,7 @@ internal sealed class CoordinatorRunner<TClient>(
 
         table.Remove(whole);
         whole.Coordinator = coordinator;
-        coordinator.Links = caller.Links;
+        (coordinator.Links, coordinator.Level) = (caller.Links, routes.Meta.FeatureLevel);
         coordinator.TimeAllowed = TimeSpan.FromMilliseconds(Math.Min(whole.Deadline - now.Milliseconds, int.MaxValue));
 
         // A part whose deadline has passed is answered at once, and that can end the whole request.

@@ -108,7 +108,7 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
     private void Ask(Coordinator next)
     {
         inner = next;
-        (inner.Links, inner.TimeAllowed) = (Links, TimeAllowed);
+        (inner.Links, inner.TimeAllowed, inner.Level) = (Links, TimeAllowed, Level);
         foreach (var (place, part) in inner.Begin(configuration, hashing).Index())
         {
             PendingParts.Enqueue((place, part));

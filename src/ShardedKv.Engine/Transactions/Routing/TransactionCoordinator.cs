@@ -80,7 +80,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         // An early answer takes two rounds as well, and fewer log entries.
         if (MayCommitInParallel && isPlain && ParticipantCount > 0 && Parts.Count <= ParallelCommit.PartsMax
-            && !(MayAnswerEarly && Transaction.OutcomeOnly))
+            && !(LeadersHoldRequests && Transaction.OutcomeOnly))
         {
             (_parallel, JoinedCount) = (new ParallelCommit(Transaction, Parts, Attempt, _commitId), 0);
         }
@@ -146,7 +146,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         foreach (var place in round)
         {
             var step = _parallel?.Prepare(Parts[place]) ?? Prepare(Parts[place]);
-            PendingParts.Enqueue((place, waits || !MayAnswerEarly ? step : step with { GivesUp = true }));
+            PendingParts.Enqueue((place, waits || !LeadersHoldRequests ? step : step with { GivesUp = true }));
         }
 
         if (claims)
@@ -361,7 +361,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     {
         _state = new Deciding(ParticipantCount);
         var found = CombineResults(Participants.Select(part => part.Result).Append(checkedReads));
-        var givesUp = FailsFastOnLock && MayAnswerEarly && JoinedCount == 0;
+        var givesUp = FailsFastOnLock && LeadersHoldRequests && JoinedCount == 0;
         PendingParts.Enqueue((0, WithCommitId(Commit(found) with { Found = found.Encode(), GivesUp = givesUp })));
     }
 

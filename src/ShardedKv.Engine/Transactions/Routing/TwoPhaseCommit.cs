@@ -30,10 +30,9 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     public bool HasLostReplies => unresolved == 0 && !transaction.OutcomeOnly
         && Parts.Exists(part => part.HasLostResults && part.IndexesIn(decided).Count > 0);
 
-    /// <summary>Whether the answer may come before the participants have applied their parts. It needs
-    /// <see cref="FeatureLevels.Lookups"/>, from which on all that could miss those parts waits for their locks, and
-    /// leaders hold such requests instead of refusing them.</summary>
-    public bool MayAnswerEarly { get; init; }
+    /// <summary>Whether all requests that could miss a prepared part wait for its locks, and leaders hold them instead
+    /// of refusing them. Only then may the answer come before the participants have applied their parts.</summary>
+    protected bool LeadersHoldRequests => Level >= FeatureLevels.Lookups;
 
     protected Transaction Transaction => transaction;
 
@@ -205,7 +204,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
         var rest = Parts.FindAll(part => !part.IsResolved);
 
         // A shard gives a write its revision only when it applies it, so a sender that wants the replies must wait.
-        if (rest.Count > 0 && MayAnswerEarly && Decider.HasDecided
+        if (rest.Count > 0 && LeadersHoldRequests && Decider.HasDecided
             && (transaction.OutcomeOnly || rest.TrueForAll(part => part.IndexesIn(decided).Count == 0)))
         {
             // The answer ends a numbered write, and a shard may refuse its number from then on.
