@@ -64,15 +64,18 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     /// parts. Reads, writes and new watches of those keys wait for that, so they never miss the transaction.
     /// </summary>
     /// <remarks>A view with a session ignores it, because it needs the token. A retry with the same ID may set it
-    /// differently.</remarks>
+    /// differently. Nothing tells whether an operation's own condition has failed, so put such conditions into
+    /// <see cref="If"/>.</remarks>
     public bool OutcomeOnly { get; init; }
 
     /// <summary>The sender only asks whether it has committed, and otherwise reads its keys and starts again. So it may
-    /// end with any conflict as soon as a comparison fails or a key is locked. If it waited, it would hold up others
-    /// with its own locks, only to find the key changed.</summary>
-    /// <remarks>It needs a comparison. It must never be set in a resend, which would take the first copy's writes for
-    /// a conflict. So it is not encoded, and only goes straight to a region of this process.
-    /// </remarks>
+    /// end with any conflict as soon as a comparison fails, without locking its other keys.</summary>
+    /// <remarks>It must never be set in a resend, which would take the first copy's writes for a conflict. So it is not
+    /// encoded, and only goes straight to a region of this process.</remarks>
+    internal bool EndsAtConflict { get => field || GivesWay; init; }
+
+    /// <summary>Like <see cref="EndsAtConflict"/>, but it also ends as soon as a key is locked. If it waited, it would
+    /// hold up others with its own locks, only to find the key changed. It needs a comparison.</summary>
     internal bool GivesWay { get; init; }
 
     /// <summary>The lookups, listings and counts on which the transaction rests. They count as a last comparison, whose
@@ -109,7 +112,8 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         : !If.IsDefault && If.Any(static compare => compare.Condition is IfFence) ? FeatureLevels.Entities
         : 0;
 
-    internal override KvRequest ForResend() => GivesWay ? this with { GivesWay = false } : this;
+    internal override KvRequest ForResend() =>
+        EndsAtConflict ? this with { EndsAtConflict = false, GivesWay = false } : this;
 
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
 

@@ -300,9 +300,10 @@ public sealed class KvTransaction
     /// <summary>Ends the attempt, and returns what its commit compares.</summary>
     internal ImmutableArray<Compare> Comparisons() => End().Comparisons;
 
+    /// <param name="call">The call that this attempt belongs to. It may be null if nothing is written.</param>
     /// <param name="mayGiveWay">Whether the attempt may end at a locked key instead of waiting for it.</param>
     /// <returns>False if something that was read has changed or is locked, and nothing was written.</returns>
-    internal async Task<bool> CommitAsync(bool mayGiveWay = false)
+    internal async Task<bool> CommitAsync(UpdateTurns.Call? call = null, bool mayGiveWay = false)
     {
         var (comparisons, writes) = End();
 
@@ -334,12 +335,13 @@ public sealed class KvTransaction
         {
             GivesWay = mayGiveWay && _store.Region is not null && _ranges is null
                 && _read.Keys.SequenceEqual(_written.Keys),
+            EndsAtConflict = _store.Region is not null,
             Reads = RangesRead,
             OutcomeOnly = _store.Options.Session is null,
         };
         try
         {
-            return await store.SendAsync(request, _cancellation).ConfigureAwait(false)
+            return await store.SendAsync(request, _cancellation, call).ConfigureAwait(false)
                 is TransactionDone { Conflict: null };
         }
         catch (KvRejectedException refusal) when (refusal.Reason == RejectReason.CollectionChanged)

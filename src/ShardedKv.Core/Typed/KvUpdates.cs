@@ -157,7 +157,7 @@ public static class KvUpdates
             var compared = transaction.Comparisons();
             var mayGiveWay = call.TakesTurns && !compared.SequenceEqual(lastCompared);
             lastCompared = compared;
-            return (await transaction.CommitAsync(mayGiveWay).ConfigureAwait(false), result);
+            return (await transaction.CommitAsync(call, mayGiveWay).ConfigureAwait(false), result);
         }
     }
 #pragma warning restore RS0026

@@ -23,22 +23,23 @@ internal static class ReliableRequests
     /// <summary>With its ID, a <see cref="PutMany"/> is also sent again if only some of its puts have failed.</summary>
     private static readonly RetryPolicy OfManyPuts = Policy with { IsIdempotent = true };
 
+    /// <param name="call">The transaction whose commit this is, which is told of the attempt under way.</param>
     /// <returns>A reply for which <see cref="KvReply.IsResult"/> holds, or one for each put of a
     /// <see cref="PutMany"/>.</returns>
     /// <exception cref="KvException">The request failed.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<KvReply> SendAsync(
-        this KvStore store, KvRequest request, CancellationToken cancellation)
+        this KvStore store, KvRequest request, CancellationToken cancellation, UpdateTurns.Call? call = null)
     {
         cancellation.ThrowIfCancellationRequested();
         var (timeout, began) = (store.Timeout, Stopwatch.GetTimestamp());
-        var reply = NeedsId(store, request)
-            ? null
-            : await store.AskAsync(request, timeout, cancellation).ConfigureAwait(false);
+        var reply = NeedsId(store, request) ? null
+            : call is null ? await store.AskAsync(request, timeout, cancellation).ConfigureAwait(false)
+            : await Follow(store.AskAsync(request, timeout, default), call, cancellation).ConfigureAwait(false);
         if (reply is not { IsResult: true })
         {
             var left = reply is null ? timeout : timeout - Stopwatch.GetElapsedTime(began);
-            reply = await FinishAsync(store, request, reply, left, cancellation).ConfigureAwait(false);
+            reply = await FinishAsync(store, request, reply, left, call, cancellation).ConfigureAwait(false);
         }
 
         if (request is KvWrite write)
@@ -59,7 +60,8 @@ internal static class ReliableRequests
 
     /// <param name="first">The failure of a first attempt without an ID; null if none was made.</param>
     private static Task<KvReply> FinishAsync(
-        KvStore store, KvRequest request, KvReply? first, TimeSpan left, CancellationToken cancellation)
+        KvStore store, KvRequest request, KvReply? first, TimeSpan left, UpdateTurns.Call? call,
+        CancellationToken cancellation)
     {
         if (request is not KvWrite write)
         {
@@ -76,7 +78,13 @@ internal static class ReliableRequests
         // too new for the cluster is so with an ID as well.
         return first is OutcomeUnknown or Rejected { Reason: RejectReason.FeatureLevel }
             ? Task.FromResult(first)
-            : WriteAsync(store, write, first, left, cancellation).WaitAsync(cancellation);
+            : Follow(WriteAsync(store, write, first, left, cancellation), call, cancellation);
+    }
+
+    private static Task<KvReply> Follow(Task<KvReply> attempt, UpdateTurns.Call? call, CancellationToken cancellation)
+    {
+        call?.Commit = attempt;
+        return attempt.WaitAsync(cancellation);
     }
 
     private static async Task<KvReply> WriteAsync(

@@ -108,6 +108,9 @@ internal sealed class UpdateTurns(TimeProvider time)
         /// <summary>The keys that the last attempt was going to write.</summary>
         public IEnumerable<Key> Written => _written;
 
+        /// <summary>Ends when the store has answered the latest commit, also after a cancellation.</summary>
+        public Task? Commit { get; set; }
+
         private TimeSpan PatienceLeft => patience - Age;
 
         /// <summary>The turn for a read that is sent now.</summary>
@@ -156,7 +159,19 @@ internal sealed class UpdateTurns(TimeProvider time)
             }
         }
 
-        public void Dispose() => DropClaim();
+        /// <summary>A cancelled call keeps its turn while its commit is under way. Otherwise callers that keep
+        /// cancelling would pile up commits at the keys' locks, ahead of those who wait.</summary>
+        public void Dispose()
+        {
+            if (Commit is not { IsCompleted: false } commit)
+            {
+                DropClaim();
+                return;
+            }
+
+            Lost();
+            _ = DropClaimAfterAsync(commit);
+        }
 
         public void DropClaim()
         {
@@ -165,6 +180,12 @@ internal sealed class UpdateTurns(TimeProvider time)
             {
                 turns.Replace(_claim, null);
             }
+        }
+
+        private async Task DropClaimAfterAsync(Task commit)
+        {
+            await commit.WaitAsync(TurnMax, turns._time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            DropClaim();
         }
 
         /// <summary>A key that is too long with the prefix is left out, because the store rejects it.</summary>

@@ -35,6 +35,19 @@ public sealed class GivingWayTests
     }
 
     [Fact]
+    public void A_commit_that_waits_for_locks_still_ends_at_its_first_failed_comparison()
+    {
+        _bench.Do(new Increment(Keys[0]));
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+
+        _bench.Tell("stale", Hasty with { GivesWay = false, EndsAtConflict = true });
+        _bench.Settle();
+
+        Assert.NotNull(Assert.IsType<TransactionDone>(_bench.AnswerTo("stale")).Conflict);
+        Assert.Equal(0, _bench.LockedKeys);
+    }
+
+    [Fact]
     public void A_commit_that_may_still_arrive_is_not_given_up()
     {
         Lock(Keys[1]);

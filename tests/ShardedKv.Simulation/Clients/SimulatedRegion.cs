@@ -154,7 +154,7 @@ internal sealed class SimulatedRegion
         var began = _world.Time.Now;
         var first = call with { Answered = Answered };
         Check.Arrived(first);
-        Offer(first, deadline, default, transaction with { GivesWay = true });
+        Offer(first, deadline, default, transaction with { EndsAtConflict = true, GivesWay = _commits.Chance(50) });
 
         void Answered(KvReply reply)
         {

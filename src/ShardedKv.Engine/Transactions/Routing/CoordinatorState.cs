@@ -33,7 +33,7 @@ internal abstract record CoordinatorState
     internal sealed record CommittingInParallel : CoordinatorState;
 
     /// <summary>The parts of a failed attempt are being unlocked. The next attempt begins only afterwards, because it
-    /// would otherwise wait for the locks of this one. A transaction with <c>GivesWay</c> ends with a conflict
+    /// would otherwise wait for the locks of this one. A transaction with <c>EndsAtConflict</c> may end with a conflict
     /// instead.</summary>
     /// <param name="Locked">The parts whose release has not been answered.</param>
     /// <param name="IsLockLost">A shard has refused the fencing token, so <see cref="Deciding"/> follows.</param>

@@ -194,8 +194,10 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private void EndRound(Preparing round)
     {
         var prepared = round.Prepared;
-        if (round.IsLockLost
-            || (FailsFastOnLock && (round.HasFailed || Parts.Exists(part => part.Result?.Conflict is not null))))
+        var endsAtConflict = Transaction is { EndsAtConflict: true, Holding: null }
+            && Parts.Exists(part => part.Result?.Conflict is not null);
+        FailsFastOnLock |= endsAtConflict;
+        if (round.IsLockLost || endsAtConflict || (FailsFastOnLock && round.HasFailed))
         {
             BeginReleases(prepared, round.IsLockLost);
         }
