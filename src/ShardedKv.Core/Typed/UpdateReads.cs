@@ -71,7 +71,9 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
         var turn = mayBeStale || _outer is { _hasEnded: false } ? null : call.TurnOf(UseFor(key));
         var view = store.ViewFor(key);
         view = mayBeStale ? new(view.Whole, view.Options with { Tier = ReadTier.Eventual }) : view;
-        var found = await view.ReadAsync(key, cancellation, turn).ConfigureAwait(false);
+        var found = turn?.Use == TurnUse.Claim
+            ? await ClaimAsync(view, key, turn, cancellation).WaitAsync(cancellation).ConfigureAwait(false)
+            : await view.ReadAsync(key, cancellation, turn).ConfigureAwait(false);
         lock (_lock)
         {
             if (_seen.TryGetValue(key, out var before) && before != found?.Revision)
@@ -89,6 +91,20 @@ internal sealed class UpdateReads(KvStore store, UpdateTurns.Call call) : IDispo
     {
         _hasEnded = true;
         ReleaseAll();
+    }
+
+    /// <summary>The region goes on retrying a read whose caller has cancelled, and each retry renews the claim. So this
+    /// waits for the read's end, and then releases the claim again.</summary>
+    private async Task<Found?> ClaimAsync(KvStore view, Key key, ReadTurn? turn, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var found = await view.ReadAsync(key, CancellationToken.None, turn).ConfigureAwait(false);
+        if (cancellation.IsCancellationRequested)
+        {
+            await ReleaseAsync(key).ConfigureAwait(false);
+        }
+
+        return found;
     }
 
     /// <summary>Releases the claims in the background. One whose release is lost ends by itself.</summary>

@@ -173,6 +173,25 @@ public sealed class UpdateTurnsTests
     }
 
     [Fact]
+    public async Task A_claim_that_is_still_under_way_when_its_call_is_cancelled_is_released_afterwards()
+    {
+        var (store, call) = (new SlowClaims(), Begin());
+        using var cancellation = new CancellationTokenSource();
+        var reads = new UpdateReads(KvStore.Of(store), call);
+        Lose(call, A);
+        _time.Pass(UpdateReads.StarvesAfter);
+        reads.BeginRetry();
+        var reading = reads.ReadAsync(A[0], cancellation.Token).AsTask();
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+        reads.Dispose();
+
+        store.Claim.SetResult(new NotFound());
+
+        await store.LateRelease.Task.WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public async Task A_call_in_the_callback_of_a_retry_does_not_wait_at_the_leader()
     {
         var (store, attempts) = (new BenchStore(), 0);
@@ -266,6 +285,22 @@ public sealed class UpdateTurnsTests
         {
             Dispose();
             return default;
+        }
+    }
+
+    private sealed class SlowClaims : IKvStore
+    {
+        public TaskCompletionSource<KvReply> Claim { get; } = new();
+
+        public TaskCompletionSource LateRelease { get; } = new();
+
+        public Task<KvReply> AskAsync(
+            KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+        {
+            _ = request.Turn?.Use == TurnUse.Release && Claim.Task.IsCompleted && LateRelease.TrySetResult();
+            return request.Turn?.Use == TurnUse.Claim
+                ? Claim.Task.WaitAsync(cancellation)
+                : Task.FromResult<KvReply>(new NotFound());
         }
     }
 }
