@@ -82,6 +82,25 @@ public sealed class EarlyAnswerTests
     }
 
     [Fact]
+    public void Of_two_transactions_that_write_what_the_other_compares_only_one_holds()
+    {
+        var (first, second) = (Guarded(Keys[0], Keys[2]), Guarded(Keys[2], Keys[0]));
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit, Then: [_] };
+        _bench.Ask("first", first);
+        _bench.Settle();
+        _bench.Ask("second", second, region: 1);
+        _bench.Settle();
+
+        _bench.IsDelayed = _ => false;
+        _bench.Run(milliseconds: 200);
+
+        Assert.Equal(["", "", "1"], Texts(_bench.Do(new GetMany([.. Keys]))));
+
+        static Transaction Guarded(Key absent, Key written) =>
+            new([new Compare(absent, new IfAbsent())], [new Increment(written)], []) { OutcomeOnly = true };
+    }
+
+    [Fact]
     public void The_shards_finish_an_answered_transaction_whose_node_is_gone()
     {
         AnswerBeforeResolves(Counting);
