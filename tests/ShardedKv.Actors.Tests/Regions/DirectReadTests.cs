@@ -121,9 +121,11 @@ public sealed class DirectReadTests
         Assert.Equal(new Found("erin"u8.ToArray(), done.Revision), await inbox.ReceiveAsync(TestCluster.Patience));
     }
 
+    /// <param name="rowBytes">A memtable lends its rows. The row cache overwrites its own, so it copies them.</param>
     [Theory]
-    [InlineData("store.memtable-age = 1h"), InlineData("store.memtable-age = 10ms")]
-    public async Task A_typed_get_allocates_only_its_reply_its_task_and_one_copy_of_the_value(string settings)
+    [InlineData("store.memtable-age = 1h", 0), InlineData("store.memtable-age = 10ms", 300)]
+    public async Task A_typed_get_allocates_only_its_reply_its_task_its_value_and_a_cached_row(
+        string settings, int rowBytes)
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings);
         var (store, value) = (cluster[0].Store, Enumerable.Range(0, 256).Select(number => (byte)number).ToArray());
@@ -145,7 +147,7 @@ public sealed class DirectReadTests
             read![0]++;
         }
 
-        Assert.InRange(least, value.Length, TypedGetBytesMax);
+        Assert.InRange(least, value.Length, TypedGetBytesMax + rowBytes);
     }
 
     [Theory]

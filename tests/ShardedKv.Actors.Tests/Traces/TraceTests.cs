@@ -5,6 +5,9 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Tests.Traces;
 
+/// <remarks>A listener makes every request of the process allocate more, which other tests measure.</remarks>
+[CollectionDefinition(nameof(TraceTests), DisableParallelization = true)]
+[Collection(nameof(TraceTests))]
 public sealed class TraceTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -58,7 +61,7 @@ public sealed class TraceTests
         Assert.Empty(spans.Of("log"));
     }
 
-    /// <summary>Those of one trace that have ended: other tests run beside this one.</summary>
+    /// <summary>Those of one trace that have ended.</summary>
     private sealed class Spans : IDisposable
     {
         private readonly ConcurrentQueue<Activity> _ended = new();
