@@ -76,6 +76,14 @@ internal sealed class BankBench
         return [.. KeysOfShards(count).OrderBy(key => configuration.Find(key.RoutingKey)!.Shard)];
     }
 
+    /// <summary>Another key of the same shard.</summary>
+    public static Key NeighborOf(Key key)
+    {
+        var configuration = GroupUnderTest.Configuration(1, 8);
+        return Enumerable.Range(0, 1000).Select(i => Key.FromText($"neighbor{i}"))
+            .First(other => configuration.Find(other.RoutingKey) == configuration.Find(key.RoutingKey));
+    }
+
     /// <summary>Keys of so many different shards.</summary>
     public static Key[] KeysOfShards(int count, int shards = 8)
     {

@@ -131,7 +131,7 @@ public sealed class EarlyAnswerTests
     {
         var client = Guid.NewGuid();
         AnswerBeforeResolves(Counting with { Id = RequestId.FromText("1"), Number = new(client, 1, 0) });
-        var neighbor = Key.FromText($"{{{Keys[0]}}}/other");
+        var neighbor = NeighborOf(Keys[0]);
         _bench.Do(new Increment(neighbor) { Id = RequestId.FromText("2"), Number = new(client, 2, 1) });
 
         _bench.IsDelayed = _ => false;

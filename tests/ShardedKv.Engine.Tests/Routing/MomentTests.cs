@@ -45,7 +45,8 @@ public sealed class MomentTests
     public void Keys_that_rest_are_confirmed_by_one_current_read_although_their_shards_are_busy()
     {
         _bench.Do(new Increment(Keys[0]));
-        var neighbor = Key.FromText($"{{{Keys[1]}}}/other");
+        var neighbor = NeighborOf(Keys[1]);
+        _bench.Do(new Increment(neighbor));
 
         var rounds = ReadWith(new Increment(neighbor), new Increment(neighbor));
 
@@ -56,7 +57,7 @@ public sealed class MomentTests
     [Fact]
     public void A_key_that_has_come_and_gone_between_two_reads_is_read_again()
     {
-        _bench.Do(new Increment(Keys[0]));
+        _bench.Do(new Increment(NeighborOf(Keys[1])));
 
         Assert.Equal(3, ReadWith(new Increment(Keys[1]), new Delete(Keys[1])).Count);
     }
