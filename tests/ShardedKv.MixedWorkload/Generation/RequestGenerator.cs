@@ -47,6 +47,7 @@ internal sealed class RequestGenerator
             (options.Inspects ? 1 : 0, NextInspection),
             (options.FavoursWeakReads ? 20 : 0, NextWeakRead),
             (4, NextJournalWrite),
+            (plan.PairWeight, NextPairWrite),
         ];
         var favour = new Random(plan.WeightSeed);
         _kinds = [.. kinds.Select(kind => (kind.Weight * favour.Pick([1, 3, 9]), kind.Draw))];
@@ -136,6 +137,16 @@ internal sealed class RequestGenerator
             [.. compared.Select(key => new Compare(key, _operations.NextCondition(key)))],
             Some<KvRequest>(1, 4, () => _operations.NextPut(_random.Pick(keys)) with { ExpiresAfter = null }),
             []);
+    }
+
+    /// <summary>Deletes one of two keys only while both exist. If two such transactions delete both, that is write skew.
+    /// Random transactions hardly ever meet in that way.</summary>
+    private Transaction NextPairWrite()
+    {
+        Key[] pair = [_plan.Keys[0], _plan.Keys[^1]];
+        return _random.Percent(30)
+            ? new([], [.. pair.Select(key => _operations.NextPut(key) with { ExpiresAfter = null })], [])
+            : new([.. pair.Select(key => new Compare(key, new IfPresent()))], [new Delete(_random.Pick(pair))], []);
     }
 
     private Batch NextBatch()

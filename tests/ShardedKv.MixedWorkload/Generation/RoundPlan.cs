@@ -39,6 +39,7 @@ internal sealed class RoundPlan
         IdentifiedPercent = random.Pick([30, 70, 100]);
         HoldingPercent = random.Pick([5, 20, 60]);
         TextPercent = random.Pick([0, 10, 40]);
+        PairWeight = random.Pick([0, 0, 0, 0, 100]);
     }
 
     /// <summary>In ascending order.</summary>
@@ -60,4 +61,7 @@ internal sealed class RoundPlan
 
     /// <summary>The share of values that are not numbers, so that increments of them are refused.</summary>
     public int TextPercent { get; }
+
+    /// <summary>How much this round favours the transactions that can show write skew.</summary>
+    public int PairWeight { get; }
 }
