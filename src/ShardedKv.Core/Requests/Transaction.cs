@@ -60,8 +60,9 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     /// <summary>
     /// Asks only which list ran, so the reply has no <see cref="TransactionDone.Replies"/> and no session token. Across
-    /// groups, it then comes one round sooner: as soon as the outcome is durable, while other shards still apply their
-    /// parts. Reads, writes and new watches of those keys wait for that, so they never miss the transaction.
+    /// groups, it then comes as soon as the outcome is durable, while other shards still apply their parts. Writes, new
+    /// watches and reads of those keys wait for that, so they never miss the transaction. Session and eventual reads do
+    /// not wait.
     /// </summary>
     /// <remarks>A view with a session ignores it, because it needs the token. A retry with the same ID may set it
     /// differently. Nothing tells whether an operation's own condition has failed, so put such conditions into

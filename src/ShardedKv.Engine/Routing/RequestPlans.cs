@@ -32,9 +32,10 @@ internal static class RequestPlans
 
     /// <param name="newId">Generates identifiers that are unique in the cluster.</param>
     /// <returns>Null if one shard answers the request in one step.</returns>
+    /// <remarks>The <see cref="CoordinatorRunner{TClient}"/> plans transactions, which depend on the cluster's state.
+    /// </remarks>
     public static Coordinator? CoordinatorOf(KvRequest request, Func<SessionId> newId) => request switch
     {
-        Transaction transaction => new TransactionCoordinator(transaction, newId),
         UnfinishedTransaction left => new TransactionRecovery(left),
         Lookup lookup => new LookupCoordinator(lookup, isScan: false),
         Scan scan when LookupRange.LookupOf(scan) is { } lookup => new LookupCoordinator(lookup, isScan: true),

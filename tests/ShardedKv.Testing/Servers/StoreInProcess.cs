@@ -14,6 +14,7 @@ using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Server;
@@ -154,7 +155,10 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
 
     private KvReply Gather(KvRequest request)
     {
-        var coordinator = RequestPlans.CoordinatorOf(request, static () => new SessionId(Guid.NewGuid()))!;
+        var newId = static () => new SessionId(Guid.NewGuid());
+        var coordinator = request is Transaction transaction
+            ? new TransactionCoordinator(transaction, newId)
+            : RequestPlans.CoordinatorOf(request, newId)!;
         var parts = new Queue<(int Place, KvRequest Asked)>(coordinator.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
         while (parts.TryDequeue(out var part) || coordinator.PendingParts.TryDequeue(out part))
         {
