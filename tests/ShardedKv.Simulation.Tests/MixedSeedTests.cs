@@ -70,7 +70,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
 
     /// <summary>Uploads and downloads run on tasks, which must not take their order from threads or a clock.</summary>
     [Theory]
-    [InlineData(1), InlineData(2)]
+    [InlineData(1), InlineData(3)]
     public void A_world_with_large_values_gives_the_same_trace_again(int seed)
     {
         var drawn = MixedWorlds.Of((ulong)seed);
