@@ -66,7 +66,7 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     public TimeSpan StalenessSlack { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The search for an order gives up after trying so many steps, which bounds time and memory.</summary>
-    public long SearchStepsMax { get; init; } = 2_000_000;
+    public long SearchStepsMax { get; init; } = 20_000_000;
 
     /// <summary>The earliest time at which a span can be over that a request sent at this time has started.</summary>
     internal TimeSpan EarliestEnd(TimeSpan sent, TimeSpan span) => sent + (span / ClockRateMax) - ClockSlack;
