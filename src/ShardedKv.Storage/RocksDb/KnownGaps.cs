@@ -32,7 +32,7 @@ internal sealed class KnownGaps(KeyRanges inherited)
 
     /// <summary>Removes keys that are known to be missing from those that are about to be looked up. It never waits for
     /// another thread's seek.</summary>
-    /// <param name="firstFrom">As <see cref="RocksReader.FirstFrom"/>.</param>
+    /// <param name="firstFrom">As <see cref="RocksReader.FirstFrom(byte[])"/>.</param>
     public void Sift(List<byte[]> keys, Func<byte[], byte[]> firstFrom)
     {
         if (keys.Count == 0 || !gate.TryEnter())

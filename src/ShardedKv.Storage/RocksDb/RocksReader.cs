@@ -118,10 +118,13 @@ internal sealed unsafe class RocksReader : IDisposable
     /// <summary>Returns the key of the first row from <paramref name="key"/> on, or the end of all keys.</summary>
     /// <returns>The given key if many deletions are in the way, or after a failure, which a lookup then meets too.
     /// </returns>
-    public byte[] FirstFrom(byte[] key)
+    public byte[] FirstFrom(byte[] key) => FirstFrom(KeySpace.Rows, key);
+
+    /// <inheritdoc cref="FirstFrom(byte[])"/>
+    public byte[] FirstFrom(KeySpace space, byte[] key)
     {
         using var call = database.EnterToRead();
-        var (options, stored, error) = (snapshot.CreateOptions(), RocksRows.Key(KeySpace.Rows, key), nint.Zero);
+        var (options, stored, error) = (snapshot.CreateOptions(), RocksRows.Key(space, key), nint.Zero);
         rocksdb_readoptions_set_fill_cache(options, 0);
         rocksdb_readoptions_set_max_skippable_internal_keys(options, SkippedForGapMax);
         var iterator = rocksdb_create_iterator(call.Handle, options);
@@ -132,7 +135,7 @@ internal sealed unsafe class RocksReader : IDisposable
             var found = rocksdb_iter_valid(iterator) != 0
                 ? new ReadOnlySpan<byte>(rocksdb_iter_key(iterator, out var length), (int)length)
                 : [];
-            return error != 0 ? key : found is [(byte)KeySpace.Rows, .. var first] ? [.. first] : StoreKeys.End;
+            return error != 0 ? key : found.StartsWith((byte)space) ? [.. found[1..]] : StoreKeys.End;
         }
         finally
         {

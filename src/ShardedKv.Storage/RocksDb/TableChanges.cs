@@ -10,6 +10,9 @@ internal sealed class TableChanges
     private const int LargeRunBytesMin = 4 << 20;
     private const int LargeRunValuesMin = 4;
 
+    /// <summary>A seek costs as much as many probes of the bloom filters.</summary>
+    private const int ProbesPerSeek = 512;
+
     private readonly List<MemtableEntry> entries = [];
     private readonly TableRuns runs;
     private List<MemtableEntry> largeRun = [];
@@ -106,6 +109,7 @@ internal sealed class TableChanges
             }
         }
 
+        var (probes, noLargeBelow) = (0, Array.Empty<byte>());
         foreach (var entry in before is null && LargeBytes == 0 ? [] : entries)
         {
             if (largeRun is [var first, .., var last]
@@ -118,10 +122,22 @@ internal sealed class TableChanges
             {
                 file.PutValue(KeySpace.Large, entry.Key, entry.Newest.Value);
             }
-            else if (before?.MayHaveLarge(entry.Key) == true || RocksRows.IsLarge(RowBytesInRun(entry.Key) ?? 0))
+            else if (MayHaveLarge(entry.Key) || RocksRows.IsLarge(RowBytesInRun(entry.Key) ?? 0))
             {
                 file.Delete(KeySpace.Large, entry.Key);
             }
+        }
+
+        // Large values are usually in a few ranges, so one seek saves the probes of all keys up to the next of them.
+        bool MayHaveLarge(ReadOnlySpan<byte> key)
+        {
+            if (before is null || key.SequenceCompareTo(noLargeBelow) < 0)
+            {
+                return false;
+            }
+
+            noLargeBelow = ++probes % ProbesPerSeek == 0 ? before.FirstFrom(KeySpace.Large, [.. key]) : noLargeBelow;
+            return before.MayHaveLarge(key);
         }
     }
 

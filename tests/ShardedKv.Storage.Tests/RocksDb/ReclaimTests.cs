@@ -86,6 +86,20 @@ public sealed class ReclaimTests : IDisposable
     }
 
     [Fact]
+    public async Task Large_values_between_very_many_small_ones_leave_the_disk_with_them()
+    {
+        using var store = ReplicaStore.Open(StorePath, Options with { MemtableBytesMax = 64 * Mebibyte });
+        var rows = Enumerable.Range(0, 12_000).ToList();
+        writer.Write(store, [.. rows.Select(row => (1, row, (int?)(row % 700 is 0 or 1 or 512 ? Mebibyte : 10)))]);
+        await store.FlushAsync().WaitAsync(Patience);
+
+        writer.Write(store, [.. rows.Select(row => (1, row, (int?)null))]);
+        await store.FlushAsync().WaitAsync(Patience);
+
+        await ShrinksAsync(store, Mebibyte / 2);
+    }
+
+    [Fact]
     public async Task Large_values_that_are_overwritten_again_and_again_do_not_pile_up()
     {
         using var store = ReplicaStore.Open(StorePath, Options);
