@@ -7,7 +7,10 @@ namespace ShardedKv.Architecture.Tests;
 public sealed partial class StoredMeaningTests
 {
     private static readonly string[] NewLevels =
-        ["Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers", "Entities", "Lookups"];
+    [
+        "Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers", "Entities", "Lookups",
+        "ReadModels",
+    ];
 
     private static readonly string[] Comparisons =
     [

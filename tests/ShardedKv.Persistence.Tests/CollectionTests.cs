@@ -187,16 +187,17 @@ public sealed class CollectionTests : DoubleSpec
     }
 
     [Fact]
-    public async Task A_rebuild_empties_the_collections_of_its_read_model()
+    public async Task A_rebuild_replaces_the_collections_of_its_read_model()
     {
         var journal = new JournalDriver(Start(store: Store), "a");
         await journal.Write(journal.Events(1, 3));
         Queries.Projections.Start(new KvProjection("p", null, CountAsync) { ReadModelPrefix = "use" });
         await Queries.Projections.WaitAsync("p", Patience);
         await Queries.Projections.RebuildAsync("p");
-        await Queries.Projections.WaitAsync("p", Patience);
+        await Queries.Projections.WaitForRebuildAsync("p", Patience);
 
-        Assert.Equal((3, 2), ((await Users.GetAsync(Store, "a"))!.Number, await ContentRowsAsync()));
+        Assert.Equal(3, (await Users.GetAsync(Store, "a"))!.Number);
+        await UntilAsync(async () => await ContentRowsAsync() == 2);
         Queries.Projections.Start(new KvProjection("outside", null, CountAsync) { ReadModelPrefix = "other/" });
         await UntilAsync(async () => (await Queries.Projections.GetStatusAsync("outside")).Error is not null);
 

@@ -35,6 +35,27 @@ public sealed class JobSurveyTests : DoubleSpec
         }
     }
 
+    [Fact]
+    public async Task A_projection_that_no_member_has_had_for_a_minute_is_a_warning()
+    {
+        Queries.Projections.Start(new KvProjection("all", null, (_, _) => Task.CompletedTask));
+        await Queries.Projections.WaitAsync("all", Patience);
+        var (calls, survey) = (new StoreCalls(Store, Patience, default), default(JobSurvey));
+        await UntilAsync(() => new Projections.ProjectionRows(calls, new("default", "all")).IsPresentAsync(0));
+        Assert.Empty(await CodesAsync(0));
+        Assert.Empty(await CodesAsync(100));
+
+        await System.Terminate();
+
+        Assert.Empty(await CodesAsync(200));
+        Assert.Empty(await CodesAsync(259));
+        Assert.Equal(["projection-unattended"], await CodesAsync(260));
+
+        async Task<IEnumerable<string>> CodesAsync(int seconds) =>
+            (survey = await JobSurvey.ReadAsync(calls, seconds * TimeSpan.TicksPerSecond, survey)).Findings()
+                .Select(finding => finding.Code);
+    }
+
     private async Task<int> RequestsAsync()
     {
         using var patience = new CancellationTokenSource(Patience);

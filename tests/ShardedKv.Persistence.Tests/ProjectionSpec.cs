@@ -32,7 +32,7 @@ public abstract class ProjectionSpec : DoubleSpec
 
     protected async Task<KvProjectionStatus> CaughtUpAsync()
     {
-        await Projections.WaitAsync("log", Patience);
+        await Projections.WaitForRebuildAsync("log", Patience);
         return await Projections.GetStatusAsync("log");
     }
 

@@ -73,7 +73,7 @@ public sealed class ProjectionTests : ProjectionSpec
         keys = 1;
         Start();
         await Projections.RebuildAsync("log");
-        await Projections.WaitAsync("log", Patience);
+        await Projections.WaitForRebuildAsync("log", Patience);
 
         Assert.Equal((6, "kept"), (await Store.CountAsync("log/"), await Store.GetAsync<string>("logbook")));
     }
@@ -190,6 +190,26 @@ public sealed class ProjectionTests : ProjectionSpec
         await Assert.ThrowsAsync<InvalidOperationException>(() => Projections.RebuildAsync("wider"));
 
         Assert.Equal(Numbers(3), await LogOfAsync("p"));
+    }
+
+    [Theory, InlineData("default"), InlineData("other")]
+    public async Task An_overlapping_prefix_is_refused_in_any_journal_and_beside_a_paused_projection(string journal)
+    {
+        var first = Projections;
+        first.Start(Log());
+        await first.PauseAsync("log");
+        await WriteAsync("p", 1, 1);
+        Start($"akka.persistence.sharded-kv.name = {journal}");
+
+        Projections.Start(new("wider", "t", AppendAsync) { ReadModelPrefix = "lo" });
+
+        await UntilAsync(async () => (await Projections.GetStatusAsync("wider")).Error?.Contains(
+            "overlaps that of the projection 'log' of the journal 'default'", StringComparison.Ordinal) == true);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Projections.ResumeAsync("wider"));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Projections.RebuildAsync("wider"));
+        await first.RebuildAsync("log");
+        await first.WaitForRebuildAsync("log", Patience);
+        Assert.Equal("1,", await LogOfAsync("p"));
     }
 
     [Fact]

@@ -17,6 +17,7 @@ internal static class JobVerbs
         DataRepairVerb.Of("resume", RepairRoutes.ResumeProjection),
         DataRepairVerb.Of("skip", RepairRoutes.SkipEvent),
         DataRepairVerb.Of("rebuild", RepairRoutes.RebuildProjection),
+        DataRepairVerb.Of("cancel-rebuild", RepairRoutes.CancelRebuild),
         DataRepairVerb.Of("delete", RepairRoutes.DeleteProjection),
         DataRepairVerb.Of("dismiss-warning", RepairRoutes.DismissWarning),
     };
@@ -155,7 +156,8 @@ internal static class JobVerbs
     private static string[] RowOf(ProjectionDocument projection) =>
     [
         MessageText.Cell(projection.Name),
-        projection.Paused ? "paused" : projection.Error is null ? "active" : "failing",
+        (projection.Paused ? "paused" : projection.Error is null ? "active" : "failing")
+            + (projection.RebuiltPercent is { } percent ? $", {percent} % rebuilt" : ""),
         $"{projection.Offset}",
         Cells.Time(projection.LagMs),
         MessageText.Cell(projection.Error ?? projection.Warning ?? ""),

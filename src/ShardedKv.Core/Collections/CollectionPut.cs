@@ -63,13 +63,19 @@ internal sealed class CollectionPut<T>
             // built anew, and only a migration reaches the values that have no local entries.
             var isEmpty = read is null && !await store.HasValuesAsync(cancellation).ConfigureAwait(false);
             var layout = isEmpty ? CollectionLayout.Local : CollectionLayout.Migrating;
+
+            // A hidden collection has the optional indexes that the visible one has.
+            var like = store.VisibleName is { } name
+                ? await new CollectionStore(store.Whole, new(name)).ReadDefinitionAsync(cancellation)
+                    .ConfigureAwait(false)
+                : null;
             await store.ChangeAsync(
                 stored => stored switch
                 {
                     null when read is not null => null,
-                    null => collection.Extend(new(1, []) { Layout = layout }, isEmpty),
+                    null => collection.Extend(new(1, []) { Layout = layout }, isEmpty, like),
                     { Layout: CollectionLayout.Dropped } =>
-                        collection.Extend(stored with { Layout = CollectionLayout.Local }, isEmpty: true),
+                        collection.Extend(stored with { Layout = CollectionLayout.Local }, isEmpty: true, like),
                     _ => collection.Extend(stored),
                 },
                 cancellation).ConfigureAwait(false);
@@ -120,11 +126,19 @@ internal sealed class CollectionPut<T>
 
     public async Task WriteAsync(KvTransaction transaction)
     {
-        var readAs = transaction.TypeToUpdate(_store.Keys.Value(_id.Span), _read);
+        var key = _store.Keys.Value(_id.Span);
+        var readAs = transaction.TypeToUpdate(key, _read);
+        var definition = await DefinitionAsync(transaction.Cancellation).ConfigureAwait(false);
+        if (readAs is null && !transaction.HasFound(key) && AsRequest(definition) is { } put)
+        {
+            transaction.Write(put);
+            transaction.Uses(_store.Keys.Name, later => _store.RefreshAsync(definition.Version, later));
+            return;
+        }
+
+        transaction.GuessAbsent(key);
         var writer = new CollectionWriter(_store, transaction);
-        var (defining, reading) = (DefinitionAsync(transaction.Cancellation), writer.ReadAsync(_id));
-        await Task.WhenAll(defining, reading).ConfigureAwait(false);
-        var (definition, stored) = (await defining.ConfigureAwait(false), await reading.ConfigureAwait(false));
+        var stored = await writer.ReadAsync(_id).ConfigureAwait(false);
         var payload = readAs is null
             ? _payload
             : _store.Whole.Options.Serializer.Update(_id, readAs, stored?.Payload, _payload);

@@ -13,7 +13,7 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
     /// <summary>So many of the longest keys fit into one request.</summary>
     private const int IdsAtOnce = 500;
 
-    public CollectionStore Store { get; } = collection.In(store);
+    public CollectionStore Store { get; } = collection.In(store, transaction);
 
     public bool IsInTransaction => transaction is not null;
 
@@ -106,7 +106,12 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
     private T ValueOf(Key id, Found found)
     {
-        transaction?.NoteRead<T>(Keys.Value(id.Span));
+        if (transaction is not null && Keys.Value(id.Span) is var key)
+        {
+            transaction.NoteRead<T>(key);
+            transaction.NoteFound(key, found);
+        }
+
         return Store.Whole.Options.Serializer.Decode<T>(id, StoredValue.PayloadOf(found.Value));
     }
 

@@ -19,11 +19,15 @@ internal sealed class CollectionStore(IKvStore store, CollectionKeys keys)
 
     public CollectionKeys Keys => keys;
 
-    /// <summary>With the prefix of the view in front.</summary>
-    public string Name => TextKeys.TextOf(keys.Name);
+    /// <summary>If the collection is in a <see cref="HiddenModel"/>, the name of the one that readers see.</summary>
+    public Key? VisibleName { get; init; }
+
+    /// <summary>As messages name it, with the prefix of the view in front.</summary>
+    public string Name => TextKeys.TextOf(VisibleName ?? keys.Name);
 
     /// <summary>The same collection with linearizable reads.</summary>
-    public CollectionStore Current => Whole.Options.Tier is null ? this : new(KvStore.LinearizableOf(Whole), keys);
+    public CollectionStore Current =>
+        Whole.Options.Tier is null ? this : new(KvStore.LinearizableOf(Whole), keys) { VisibleName = VisibleName };
 
     /// <summary>The definition that this process has read last; null if it knows none.</summary>
     public StoredCollection? Remembered => _known.Definitions.GetValueOrDefault(keys.Name);

@@ -60,6 +60,7 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
             var kept = (await ReadAsync(id).ConfigureAwait(false))?.Entries ?? [];
             if (unique.FindAll(one => !kept.Contains(one.Entry)) is { Count: > 0 } wanted)
             {
+                wanted.ForEach(one => transaction.GuessAbsent(_keys.Entry(one.Entry.Span)));
                 Task reading = Task.WhenAll(wanted.Select(one => transaction.GetAsync(_keys.Entry(one.Entry.Span))));
                 await Task.WhenAll(reading, CheckValuesAsync(id, wanted)).ConfigureAwait(false);
             }
@@ -128,7 +129,9 @@ internal sealed class CollectionWriter(CollectionStore store, KvTransaction tran
     private async Task CheckValuesAsync(Key id, List<(StoredIndex Index, Key Entry)> wanted)
     {
         var (current, cancellation) = (store.Current, transaction.Cancellation);
-        if (!await new CollectionNotes(current).HasDuplicateAsync(cancellation).ConfigureAwait(false)
+        var notes = new CollectionNotes(current);
+        if (!await transaction.CheckOnceAsync(_keys.Name, () => notes.HasDuplicateAsync(cancellation))
+                .ConfigureAwait(false)
             || await current.ReadDefinitionAsync(cancellation).ConfigureAwait(false) is not { } definition)
         {
             return;

@@ -56,8 +56,9 @@ internal static class Definitions
         /// <summary>The stored definition with this program's new indexes. It is the same object if there are none.
         /// </summary>
         /// <param name="isEmpty">The collection has no values, so new indexes are complete.</param>
+        /// <param name="like">Optional indexes are added only if this definition has them.</param>
         /// <exception cref="KvException">This program may not put.</exception>
-        public StoredCollection Extend(StoredCollection stored, bool isEmpty = false)
+        public StoredCollection Extend(StoredCollection stored, bool isEmpty = false, StoredCollection? like = null)
         {
             if (stored.Layout == CollectionLayout.Dropping)
             {
@@ -71,7 +72,8 @@ internal static class Definitions
                 collection.CheckPuts(stored, index);
             }
 
-            return collection.Indexes.Where(own => !own.IsOptional && stored.Find(own.Name) is null).Aggregate(
+            var wanted = collection.Indexes.Where(own => !own.IsOptional || like?.Find(own.Name) is not null);
+            return wanted.Where(own => stored.Find(own.Name) is null).Aggregate(
                 stored,
                 (next, own) => next.Indexes.Length < StoredCollection.IndexesMax
                     ? next.With(own.Name, own.Kind, isComplete: isEmpty)

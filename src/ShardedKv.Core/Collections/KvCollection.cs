@@ -68,7 +68,7 @@ public sealed class KvCollection<T>
     public Task PutAsync(KvTransaction transaction, string id, T value)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var put = new CollectionPut<T>(this, In(transaction.Store), IdOf(id), value);
+        var put = new CollectionPut<T>(this, In(transaction.Store, transaction), IdOf(id), value);
         return transaction.Expect(put.WriteAsync(transaction));
     }
 
@@ -201,8 +201,8 @@ public sealed class KvCollection<T>
         LookupOf(ReaderOf(store), query).FindAsync(cancellation);
 
     /// <summary>Lists the values that match a query, as if the transaction's writes were committed.</summary>
-    /// <remarks>The transaction is repeated if others change a found value that it goes on to get, put or delete. It is
-    /// not repeated for other changes, such as a new value that matches. Its own writes have no revision yet.</remarks>
+    /// <remarks>The transaction is repeated if others change the results that it has read, also by a new value that
+    /// matches. Its own writes have no revision yet.</remarks>
     /// <exception cref="KvIndexException">The index was not built in time, or differs from the stored one.</exception>
     public IAsyncEnumerable<KvEntry<T>> FindAsync(KvTransaction transaction, KvQuery<T> query) =>
         LookupOf(ReaderIn(transaction), query).FindAsync(transaction.Cancellation);
@@ -247,7 +247,7 @@ public sealed class KvCollection<T>
         LookupOf(ReaderOf(store), query).CountAsync(cancellation);
 
     /// <summary>Counts all values, as if the transaction's writes were committed.</summary>
-    /// <remarks>The transaction is not repeated if others change the count.</remarks>
+    /// <remarks>The transaction is repeated if others change the count.</remarks>
     public Task<long> CountAsync(KvTransaction transaction) =>
         ReaderIn(transaction).CountValuesAsync(transaction.Cancellation);
 
@@ -326,8 +326,14 @@ public sealed class KvCollection<T>
     public Task<bool> MigrateAsync(IKvStore store, CancellationToken cancellation = default) =>
         new CollectionChanges(In(store)).MigrateAsync(cancellation);
 
-    internal CollectionStore In(IKvStore store) =>
-        new(store, new(KvStore.Of(store).Options.Prefix?.Add(_name) ?? _name));
+    /// <param name="transaction">If it works on a hidden model, the collection is that model's.</param>
+    internal CollectionStore In(IKvStore store, KvTransaction? transaction = null)
+    {
+        var name = KvStore.Of(store).Options.Prefix?.Add(_name) ?? _name;
+        return transaction?.Hidden is { } hidden && hidden.Has(name.Span)
+            ? new(store, new(hidden.Names.Add(name))) { VisibleName = name }
+            : new(store, new(name));
+    }
 
     internal void WantIndex() =>
         Interlocked.Exchange(ref _indexWanted, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
@@ -375,5 +381,5 @@ public sealed class KvCollection<T>
         new(this, (transaction ?? throw new ArgumentNullException(nameof(transaction))).Store, transaction);
 
     private CollectionWriter WriterIn(KvTransaction transaction) =>
-        new(In((transaction ?? throw new ArgumentNullException(nameof(transaction))).Store), transaction);
+        new(In((transaction ?? throw new ArgumentNullException(nameof(transaction))).Store, transaction), transaction);
 }

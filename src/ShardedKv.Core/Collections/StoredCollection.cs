@@ -160,6 +160,10 @@ internal sealed record StoredCollection(int NextNumber, ImmutableArray<StoredInd
     public StoredCollection BeginMigration() =>
         Layout == CollectionLayout.Global ? this with { Layout = CollectionLayout.Migrating } : this;
 
+    /// <returns>The same object if it <see cref="IsDropped"/>.</returns>
+    public StoredCollection BeginDrop() =>
+        IsDropped ? this : this with { Layout = CollectionLayout.Dropping, Indexes = [] };
+
     /// <summary>The upper half of a version counts the changes. The lower half is a checksum, because a recovery can
     /// make two definitions get the same count.</summary>
     public StoredCollection WithVersionAbove(long version)

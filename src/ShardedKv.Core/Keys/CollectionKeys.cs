@@ -41,6 +41,17 @@ internal sealed class CollectionKeys(Key name)
     public static KeyRange ContentsUnder(string prefix) =>
         KeyRange.Prefix(Key.Of((byte[])[.. Contents, .. Encoding.UTF8.GetBytes(prefix)]));
 
+    /// <summary>The definitions of all collections whose names begin with a prefix.</summary>
+    public static KeyRange DefinitionsUnder(ReadOnlySpan<byte> prefix) =>
+        KeyRange.Prefix(Key.Of((byte[])[.. Definitions, .. prefix]));
+
+    /// <summary>The same value or index entry in the collection whose name lacks a beginning. Other keys stay as they
+    /// are.</summary>
+    public static Key WithoutNameStart(Key key, ReadOnlySpan<byte> start) =>
+        key.Span.StartsWith(Contents) && key.Span[Contents.Length..].StartsWith(start)
+            ? Key.Of((byte[])[.. Contents, .. key.Span[(Contents.Length + start.Length)..]])
+            : key;
+
     /// <returns>The name of the collection whose value or index entry this is; null for other keys.</returns>
     public static string? NameInContent(Key key) => NameAfter(Contents, key);
 
@@ -57,6 +68,9 @@ internal sealed class CollectionKeys(Key name)
     /// <returns>False if this is not the key of a collection's value.</returns>
     public static bool IsValue(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> id) =>
         IsContent(key, ValueKind, out name, out id) && !id.IsEmpty && !id.Contains(NameEnd);
+
+    /// <summary>Whether this is the key of an <see cref="Entry"/>.</summary>
+    public static bool IsEntry(ReadOnlySpan<byte> key) => IsContent(key, EntryKind, out _, out _);
 
     /// <returns>False if this is not a key that <see cref="Lookup"/> has made.</returns>
     public static bool IsLookup(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> rest) =>

@@ -205,6 +205,10 @@ internal static class FeatureLevels
     /// transaction can have its lookups checked, and its commit can apply the parts of several shards.</summary>
     internal const int Lookups = 58;
 
+    /// <summary>A projection is rebuilt beside its read model, applies a large event in steps, and signals its commits.
+    /// No entry needs it: the last release would pass over the rows that say so.</summary>
+    internal const int ReadModels = Lookups;
+
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it
     /// matter only for what a stored entry means.</summary>
     internal const int Oldest = BulkRestores;

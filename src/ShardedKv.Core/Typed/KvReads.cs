@@ -21,7 +21,7 @@ public static class KvReads
     public static async Task<T?> GetAsync<T>(
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
-        var view = KvStore.Of(store);
+        var view = HiddenModel.ViewOf(store, key);
         if (!view.TryReadAtOnce(key, out var found, cancellation))
         {
             found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
@@ -35,7 +35,7 @@ public static class KvReads
     public static async Task<KvEntry<T>?> GetEntryAsync<T>(
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
-        var view = KvStore.Of(store);
+        var view = HiddenModel.ViewOf(store, key);
         if (!view.TryReadAtOnce(key, out var found, cancellation))
         {
             found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
@@ -54,7 +54,7 @@ public static class KvReads
     public static async IAsyncEnumerable<KvEntry<T>> ScanAsync<T>(
         this IKvStore store, string prefix, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var view = KvStore.Of(store);
+        var view = HiddenModel.ViewOf(store, prefix);
         await foreach (var row in RowsAsync(view, prefix, ScanContent.Values, cancellation).ConfigureAwait(false))
         {
             var bytes = await view.ContentOfAsync(row.Key, row.Value, cancellation).ConfigureAwait(false);
@@ -66,14 +66,16 @@ public static class KvReads
     /// <summary>Like <see cref="ScanAsync"/>, but lists only the keys.</summary>
     public static IAsyncEnumerable<string> ScanKeysAsync(
         this IKvStore store, string prefix, CancellationToken cancellation = default) =>
-        RowsAsync(KvStore.Of(store), prefix, ScanContent.Keys, cancellation).Select(row => TextKeys.TextOf(row.Key));
+        RowsAsync(HiddenModel.ViewOf(store, prefix), prefix, ScanContent.Keys, cancellation)
+            .Select(row => TextKeys.TextOf(row.Key));
 
     /// <summary>Counts the keys that begin with a prefix. The shards are counted at different instants.</summary>
     public static async Task<long> CountAsync(
         this IKvStore store, string prefix, CancellationToken cancellation = default)
     {
         var scan = new Scan(TextKeys.RangeOf(prefix)) { Content = ScanContent.Count };
-        return ((Scanned)await KvStore.Of(store).SendAsync(scan, cancellation).ConfigureAwait(false)).Count;
+        var view = HiddenModel.ViewOf(store, prefix);
+        return ((Scanned)await view.SendAsync(scan, cancellation).ConfigureAwait(false)).Count;
     }
 
     private static IAsyncEnumerable<ScannedRow> RowsAsync(

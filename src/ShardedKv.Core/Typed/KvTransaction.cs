@@ -21,10 +21,8 @@ namespace ShardedKv;
 /// instant when it is repeated, so writers cannot starve it, unless it runs on a fenced view or reads more than 8 MiB.
 /// </para>
 /// </remarks>
-public sealed class KvTransaction
+public sealed partial class KvTransaction
 {
-    private static readonly AsyncLocal<KvTransaction?> OfHandler = new();
-
     private readonly Lock _lock = new();
     private readonly KvStore _store;
     private readonly UpdateReads _reads;
@@ -35,7 +33,8 @@ public sealed class KvTransaction
 
     private readonly SortedDictionary<Key, (ReadOnlyMemory<byte>? Value, KvWrite Request)> _written = [];
 
-    /// <summary>Keys that were read at one instant before the callback began.</summary>
+    /// <summary>Keys that it has in memory without having used them. The commit compares only those that it then reads.
+    /// </summary>
     private readonly Dictionary<Key, Found?> _ahead = [];
 
     /// <summary>The revisions at which lookups have found values. They count only if the value is also read.</summary>
@@ -48,6 +47,7 @@ public sealed class KvTransaction
     /// <summary>The collections into which it has put values, each with the call that reads its definition again.
     /// </summary>
     private Dictionary<Key, Func<CancellationToken, Task>>? _collections;
+    private Dictionary<Key, Task<bool>>? _checks;
     private TransactionRanges? _ranges;
 
     /// <summary>What <see cref="_ranges"/> had when the attempt ended.</summary>
@@ -56,37 +56,17 @@ public sealed class KvTransaction
     /// <summary>It has read a key from a replica that may be behind.</summary>
     private bool _mayBeStale;
 
+    /// <summary>The keys in <see cref="_ahead"/> were not all read at one instant.</summary>
+    private bool _isAheadMixed;
+
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, UpdateReads reads, CancellationToken cancellation) =>
         (_store, _reads, _cancellation) = (store, reads, cancellation);
 
-    /// <summary>The transaction of the projection's handler that is running, if any. A collection's lookups see its
-    /// writes even if they are given the store, or their results would depend on where a batch of events
-    /// ends.</summary>
-    internal static KvTransaction? Ambient
-    {
-        get => OfHandler.Value is { _hasEnded: false } open ? open : null;
-        set => OfHandler.Value = value;
-    }
-
     internal KvStore Store => _store;
 
     internal CancellationToken Cancellation => _cancellation;
-
-    /// <summary>The event that a projection's handler is working on; null in any other transaction.</summary>
-    internal HandledEvent? Event
-    {
-        get;
-        set
-        {
-            // Otherwise it would depend on the batch whether a put replaces or updates.
-            lock (_lock)
-            {
-                (field, _readAs) = (value, null);
-            }
-        }
-    }
 
     /// <summary>Hold it to recall and write several keys in one step.</summary>
     internal Lock Gate => _lock;
@@ -98,14 +78,14 @@ public sealed class KvTransaction
     /// <returns>The value, or the type's default if the key is absent.</returns>
     public async Task<T?> GetAsync<T>(string key)
     {
-        var name = TextKeys.Of(key);
+        var name = KeyOf(key);
         if (await GetAsync(name).ConfigureAwait(false) is not { } value)
         {
             return default;
         }
 
         NoteRead<T>(name);
-        return _store.Options.Serializer.Decode<T>(name, value);
+        return _store.Options.Serializer.Decode<T>(key, value);
     }
 
     /// <summary>Stores a value when the transaction commits. If the transaction has read the key as this type, the
@@ -113,19 +93,18 @@ public sealed class KvTransaction
     /// <param name="expiresAfter">The key's time to live, or null for none.</param>
     public void Put<T>(string key, T value, TimeSpan? expiresAfter = null)
     {
-        var name = TextKeys.Of(key);
-        var serializer = _store.Options.Serializer;
-        var bytes = serializer.Encode(name, value);
-        if (TypeToUpdate(name, value) is { } readAs)
+        var (name, serializer) = (TextKeys.Of(key), _store.Options.Serializer);
+        var (stored, bytes) = (Hidden?.Hide(name) ?? name, serializer.Encode(name, value));
+        if (TypeToUpdate(stored, value) is { } readAs)
         {
-            bytes = serializer.Update(name, readAs, Recall(name), bytes);
+            bytes = serializer.Update(name, readAs, Recall(stored), bytes);
         }
 
-        Keep(bytes, new Put(name, bytes) { ExpiresAfter = expiresAfter });
+        Write(new Put(stored, bytes) { ExpiresAfter = expiresAfter });
     }
 
     /// <summary>Deletes a key when the transaction commits. The key may be absent.</summary>
-    public void Delete(string key) => Keep(null, new Delete(TextKeys.Of(key)));
+    public void Delete(string key) => Write(new Delete(KeyOf(key)));
 
     /// <summary>Reads any key, and sees the transaction's own writes. A protected key gets no prefix.</summary>
     internal async Task<ReadOnlyMemory<byte>?> GetAsync(Key key) =>
@@ -152,6 +131,24 @@ public sealed class KvTransaction
     /// <summary>Whether the transaction has read or written a key.</summary>
     internal bool Knows(Key key) => TryRecall(key, out _);
 
+    /// <summary>Whether a lookup or a listing of the transaction has found a value.</summary>
+    internal bool HasFound(Key key)
+    {
+        lock (_lock)
+        {
+            return _found?.ContainsKey(key) == true;
+        }
+    }
+
+    /// <summary>Makes a check of a collection once for all puts of the transaction.</summary>
+    internal Task<bool> CheckOnceAsync(Key collection, Func<Task<bool>> check)
+    {
+        lock (_lock)
+        {
+            return (_checks ??= []).TryGetValue(collection, out var made) ? made : _checks[collection] = check();
+        }
+    }
+
     /// <summary>Notes a definition that the shards will check, and that has to be read again if one refuses it.
     /// </summary>
     internal void Uses(Key collection, Func<CancellationToken, Task> refresh)
@@ -170,9 +167,9 @@ public sealed class KvTransaction
     /// </summary>
     internal async Task<Found?> ReadAsync(Key key)
     {
-        if (!_ahead.TryGetValue(key, out var found))
+        if (!TryPeek(key, out var found))
         {
-            var mayBeStale = _reads.MayBeStale(key);
+            var mayBeStale = LargeLimits is null && _reads.MayBeStale(key);
             if (mayBeStale)
             {
                 _mayBeStale = true;
@@ -184,8 +181,17 @@ public sealed class KvTransaction
         lock (_lock)
         {
             CheckOpen();
-            _read.TryAdd(key, found);
+            _readBytes += _read.TryAdd(key, found) && !_ahead.ContainsKey(key) ? BytesOf(key, found?.Value) : 0;
             return _read[key];
+        }
+    }
+
+    /// <summary>What was read ahead for a key. This does not make the commit compare it.</summary>
+    internal bool TryPeek(Key key, out Found? found)
+    {
+        lock (_lock)
+        {
+            return _ahead.TryGetValue(key, out found);
         }
     }
 
@@ -234,15 +240,18 @@ public sealed class KvTransaction
     }
 
     /// <summary>Stores bytes under any key when the transaction commits. Null deletes the key.</summary>
-    internal void Write(Key key, byte[]? value)
+    internal void Write(Key key, byte[]? value) => Write(value is null ? new Delete(key) : new Put(key, value));
+
+    /// <param name="write">A <see cref="Core.Requests.Put"/> or a <see cref="Core.Requests.Delete"/>.</param>
+    internal void Write(KvWrite write)
     {
-        if (value is null)
+        var value = (write as Put)?.Value;
+        lock (_lock)
         {
-            Keep(null, new Delete(key));
-        }
-        else
-        {
-            Keep(value, new Put(key, value));
+            CheckOpen();
+            _writtenBytes += BytesOf(write.Key, value)
+                - (_written.TryGetValue(write.Key, out var before) ? BytesOf(write.Key, before.Value) : 0);
+            _written[write.Key] = (value, write);
         }
     }
 
@@ -267,15 +276,6 @@ public sealed class KvTransaction
                 : throw new InvalidOperationException(
                     "The transaction's callback has returned without awaiting a change of a collection or a reminder. "
                     + "Nothing was committed.");
-        }
-    }
-
-    /// <summary>The keys that it has put or deleted so far.</summary>
-    internal Key[] WrittenKeys()
-    {
-        lock (_lock)
-        {
-            return [.. _written.Keys];
         }
     }
 
@@ -309,7 +309,7 @@ public sealed class KvTransaction
 
         // A single read at its leader is already linearizable, and so are reads of one instant.
         if (writes.IsEmpty && RangesRead.IsEmpty && !_mayBeStale
-            && (comparisons.Length <= 1 || comparisons.All(read => _ahead.ContainsKey(read.Key))))
+            && (comparisons.Length <= 1 || (!_isAheadMixed && comparisons.All(read => _ahead.ContainsKey(read.Key)))))
         {
             return true;
         }
@@ -388,27 +388,42 @@ public sealed class KvTransaction
         }
     }
 
-    /// <summary>To be called before the callback. If it fails, the keys are read one by one.</summary>
-    internal async Task ReadAheadAsync(ImmutableArray<Key> keys)
+    /// <summary>Reads keys with few requests. If that fails, they are later read one by one.</summary>
+    /// <param name="atOneInstant">Only before the callback, and for no more keys than a transaction can have.</param>
+    internal async Task ReadAheadAsync(IEnumerable<Key> keys, bool atOneInstant = false)
     {
-        if (keys.IsEmpty)
+        foreach (var some in keys.Where(key => !TryPeek(key, out _)).Chunk(Transaction.OperationsMax))
         {
-            return;
-        }
-
-        var get = new GetMany([.. keys.Select(key => _store.ViewFor(key).Options.Prefix?.Add(key) ?? key)]);
-        if (await _store.WithoutPrefix().AskAsync(get, cancellation: _cancellation).ConfigureAwait(false)
-                is ManyAnswered { Replies: var replies }
-            && replies.All(reply => reply is NotFound or Found))
-        {
-            foreach (var (key, reply) in keys.Zip(replies))
+            _isAheadMixed |= !atOneInstant;
+            var get = new GetMany([.. some.Select(key => _store.ViewFor(key).Options.Prefix?.Add(key) ?? key)])
             {
-                _ahead[key] = reply is Found found
+                NeedsNoSnapshot = !atOneInstant,
+            };
+            if (await _store.WithoutPrefix().AskAsync(get, cancellation: _cancellation).ConfigureAwait(false)
+                    is not ManyAnswered { Replies: var replies }
+                || !replies.All(reply => reply is NotFound or Found))
+            {
+                continue;
+            }
+
+            foreach (var (key, reply) in some.Zip(replies))
+            {
+                var whole = reply is Found found
                     ? found with
                     {
                         Value = await _store.ContentOfAsync(key, found.Value, _cancellation).ConfigureAwait(false),
                     }
                     : null;
+                lock (_lock)
+                {
+                    (_ahead[key], _readBytes) = (whole, _readBytes + BytesOf(key, whole?.Value));
+                }
+            }
+
+            // Only a large event comes here with more keys than its limits allow.
+            if (LargeLimits is not null && Excess() is not null)
+            {
+                return;
             }
         }
     }
@@ -461,14 +476,7 @@ public sealed class KvTransaction
         }
     }
 
-    private void Keep(ReadOnlyMemory<byte>? value, KvWrite write)
-    {
-        lock (_lock)
-        {
-            CheckOpen();
-            _written[write.Key] = (value, write);
-        }
-    }
+    private Key KeyOf(string key) => Hidden?.Hide(TextKeys.Of(key)) ?? TextKeys.Of(key);
 
     private void CheckOpen()
     {
@@ -478,12 +486,9 @@ public sealed class KvTransaction
                 "The transaction has ended. Use it only inside its callback, and await all of its reads there.");
         }
 
-        if (_read.Count + _written.Count > Transaction.OperationsMax)
+        if (Excess() is { } excess)
         {
-            throw KvFailures.Of(
-                "The transaction",
-                new Rejected(
-                    RejectReason.BatchBounds, $"it reads and writes more than {Transaction.OperationsMax} keys"));
+            throw KvFailures.Of("The transaction", new Rejected(RejectReason.BatchBounds, excess));
         }
     }
 }

@@ -129,7 +129,7 @@ public static class KvUpdates
         async Task<(bool, T)> TryAsync(UpdateTurns.Call call, UpdateReads reads)
         {
             var transaction = new KvTransaction(view, reads, cancellation);
-            await transaction.ReadAheadAsync(readTogether).ConfigureAwait(true);
+            await transaction.ReadAheadAsync(readTogether, atOneInstant: true).ConfigureAwait(true);
             T result;
             try
             {

@@ -116,6 +116,9 @@ internal sealed class ProjectionDocument
 
     [Field("Why its read model may be incomplete or wrong although it goes on.")]
     public string? Warning { get; set; }
+
+    [Field("How much of the journal a rebuild has replayed. At 100 it replaces the old model. Absent if none runs.")]
+    public int? RebuiltPercent { get; set; }
 }
 
 [Document("ProjectionDetail", "A projection's definition, and what stops it.")]

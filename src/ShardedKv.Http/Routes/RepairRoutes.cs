@@ -130,7 +130,12 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute RebuildProjection = Repair(
         "/v1/projections/rebuild", "rebuildProjection", "Have a projection handle all events again",
-        "The application first deletes its read model.", Projection, Journal, Confirm);
+        "The application builds a new read model beside the old one, and then replaces that.", Projection, Journal,
+        Confirm);
+
+    public static readonly HttpRoute CancelRebuild = Repair(
+        "/v1/projections/cancel-rebuild", "cancelRebuild", "Cancel a projection's rebuild",
+        "The old read model stays in use.", Projection, Journal);
 
     public static readonly HttpRoute DeleteProjection = Repair(
         "/v1/projections/delete", "deleteProjection", "Delete a projection",
@@ -165,8 +170,8 @@ internal static class RepairRoutes
     [
         ExportEntity, ImportEntity, RestoreEntity, EraseEntity, ExportCollection, ImportCollection, RestoreCollection,
         DropCollection, DropIndex, MigrateCollection, PutValue, DeleteValue, PauseProjection, ResumeProjection,
-        SkipEvent, RebuildProjection, DeleteProjection, DismissWarning, RetryReminders, RunReminder, CancelReminder,
-        PauseQueue, ResumeQueue,
+        SkipEvent, RebuildProjection, CancelRebuild, DeleteProjection, DismissWarning, RetryReminders, RunReminder,
+        CancelReminder, PauseQueue, ResumeQueue,
     ];
 
     private static ImmutableArray<Response> Failures =>

@@ -36,6 +36,8 @@ export function showProjection(target, query) {
 
 const factsOf = (journal, { status, tag, readModelPrefix, version, slices }) => facts([
   ['State', status.paused ? 'paused' : status.error ? 'failing' : 'active'],
+  ...status.rebuiltPercent === undefined ? [] : [['Rebuild',
+    status.rebuiltPercent < 100 ? `${status.rebuiltPercent} % replayed` : 'replacing the old read model']],
   ['Offset', status.offset.toLocaleString('en')],
   ['Lag', status.lagMs > 0 ? span(status.lagMs) : 'none'],
   ['Follows',
@@ -50,6 +52,7 @@ const repairsOf = ({ status, readModelPrefix }, repair) => actions(
   (status.paused || status.error) && repair(status.paused ? 'Resume' : 'Try again', 'resume'),
   status.warning && repair('Dismiss the warning', 'dismiss-warning'),
   repair('Rebuild…', 'rebuild', { title: 'Rebuild this projection?', action: 'Rebuild' }),
+  status.rebuiltPercent < 100 && repair('Cancel the rebuild', 'cancel-rebuild'),
   repair('Delete…', 'delete', {
     title: 'Delete this projection?',
     action: 'Delete',

@@ -28,15 +28,15 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
 
     public static IAsyncEnumerable<string> CollectionsAsync(StoreCalls store, string prefix, string? after)
     {
-        byte[] start = [.. CollectionKeys.AllDefinitions.From!.Value.Span, .. Encoding.UTF8.GetBytes(prefix)];
-        var scan = new Scan(KeyRange.Prefix(Key.Of(start)))
+        var scan = new Scan(CollectionKeys.DefinitionsUnder(Encoding.UTF8.GetBytes(prefix)))
         {
             After = after is null ? null : new CollectionKeys(TextKeys.Of(after)).Definition(byte.MaxValue),
         };
         return store.PagesAsync(scan).SelectMany(rows => rows)
             .DistinctBy(row => CollectionKeys.NameInDefinition(row.Key))
             .Where(row => StoredCollection.Decode(row.Value)!.Layout != CollectionLayout.Dropped)
-            .Select(row => CollectionKeys.NameInDefinition(row.Key)!);
+            .Select(row => CollectionKeys.NameInDefinition(row.Key)!)
+            .Where(name => !name.StartsWith(HiddenModel.CollectionsStart, StringComparison.Ordinal));
     }
 
     public async Task<DataDocument> ReadAsync()

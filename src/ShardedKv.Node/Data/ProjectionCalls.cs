@@ -19,7 +19,7 @@ internal sealed class ProjectionCalls(
     DataCall call, JournalBrowser journal, ProjectionRows rows, StoredProjection stored)
 {
     private readonly ProjectionControl _control =
-        new(rows, journal.Keys, ReadOnlyDictionary<string, StartedProjection>.Empty);
+        new(rows, journal.Keys, ReadOnlyDictionary<string, StartedProjection>.Empty) { Whole = call.Unchecked };
 
     private readonly string _name = $"projection '{rows.Keys.Name}'";
 
@@ -121,9 +121,10 @@ internal sealed class ProjectionCalls(
         }
 
         call.Confirm(
-            (hasReadModel
-                ? $"The application will delete {ReadModel}. Readers see an incomplete model meanwhile. "
-                : "")
+            (!hasReadModel ? ""
+                : await _control.RebuildsBesideAsync(stored).ConfigureAwait(false)
+                ? $"The application will replace {ReadModel}. The old model serves until the new one is complete. "
+                : $"The application will delete {ReadModel}. Readers see an incomplete model meanwhile. ")
             + $"The {_name} will handle all events again"
             + (stored.Row.IsExactlyOnce
                 ? ". "
@@ -134,6 +135,9 @@ internal sealed class ProjectionCalls(
         return await DoneAsync(_control.RebuildAsync(), $"The {_name} is rebuilt as soon as a member runs it.")
             .ConfigureAwait(false);
     }
+
+    public Task<RepairDocument> CancelRebuildAsync() =>
+        DoneAsync(_control.CancelRebuildAsync(), $"The rebuild of the {_name} is cancelled. Its old read model stays.");
 
     public async Task<RepairDocument> DeleteAsync()
     {
@@ -188,6 +192,7 @@ internal sealed class ProjectionCalls(
         LagMs = (long)Math.Ceiling(status.Lag.TotalMilliseconds),
         Error = status.Error,
         Warning = status.Warning,
+        RebuiltPercent = status.RebuiltPercent,
     };
 
     private static EventDocument DocumentOf(EventName name) =>
@@ -202,14 +207,13 @@ internal sealed class ProjectionCalls(
 
     private async Task<List<FailedEventDocument>> StopsAsync()
     {
-        var slices = await rows.SlicesAsync(stored).ConfigureAwait(false);
-        var notes = await new ProjectionNotes(rows, stored).ListAsync().ConfigureAwait(false);
         List<FailedEventDocument> stops = [];
-        foreach (var (error, failed) in stored.Obstacle is null ? notes.Stuck(slices) : [])
+        foreach (var (error, failed, details) in
+            stored.Obstacle is null ? await rows.StopsAsync(stored).ConfigureAwait(false) : [])
         {
             stops.Add(new()
             {
-                Error = Array.Find(slices, slice => slice.DetailedError == error)?.Details ?? error!,
+                Error = details ?? error,
                 Event = failed is null ? null : await EventAtAsync(failed).ConfigureAwait(false),
             });
         }

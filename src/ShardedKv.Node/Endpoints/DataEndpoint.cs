@@ -52,6 +52,7 @@ internal sealed class DataEndpoint(IStoreDoor door, HttpSettings settings)
         Repair(RepairRoutes.SkipEvent, ProjectionCalls.With(one => one.SkipAsync())),
         Repair(RepairRoutes.RebuildProjection, ProjectionCalls.With(one => one.RebuildAsync())),
         Repair(RepairRoutes.DeleteProjection, ProjectionCalls.With(one => one.DeleteAsync())),
+        Repair(RepairRoutes.CancelRebuild, ProjectionCalls.With(one => one.CancelRebuildAsync())),
         Repair(RepairRoutes.DismissWarning, ProjectionCalls.With(one => one.DismissWarningAsync())),
         Repair(RepairRoutes.RetryReminders, ReminderCalls.RetryAsync),
         Repair(RepairRoutes.RunReminder, ReminderCalls.RunAsync),

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Projections;
 using ShardedKv.Persistence.Reminders;
 using static ShardedKv.Core.Health.HealthWords;
 
@@ -18,10 +19,21 @@ internal sealed record JobSurvey(
     /// <summary>The alert SkvRemindersOverdue has the same limit.</summary>
     private static readonly TimeSpan OverdueMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>A restart or a rollout of the application takes less than this.</summary>
+    private static readonly TimeSpan UnattendedMax = TimeSpan.FromMinutes(1);
+
     private static readonly Key Start = Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Stored]);
 
-    public static async Task<JobSurvey> ReadAsync(StoreCalls store, long now)
+    /// <summary>The projections that no member has, each with the time of the first survey that has found it so.
+    /// </summary>
+    private Dictionary<string, long> Unattended { get; init; } = [];
+
+    private long Now { get; init; }
+
+    /// <param name="earlier">The last survey, if there was one.</param>
+    public static async Task<JobSurvey> ReadAsync(StoreCalls store, long now, JobSurvey? earlier = null)
     {
+        Dictionary<string, long> unattended = [];
         List<QueueFigures> queues = [];
         List<(string, KvProjectionStatus)> projections = [];
         await foreach (var space in SpacesAsync(store, ReadTier.Eventual).ConfigureAwait(false))
@@ -37,11 +49,20 @@ internal sealed record JobSurvey(
                 && await JournalBrowser.OpenAsync(store, space).ConfigureAwait(false) is { } journal)
             {
                 var found = await journal.ProjectionsAsync(null).ToListAsync().ConfigureAwait(false);
-                projections.AddRange(found.Select(status => (space, status)));
+                foreach (var status in found)
+                {
+                    projections.Add((space, status));
+                    if (!await new ProjectionRows(store, new(space, status.Name)).IsPresentAsync(status.Version)
+                        .ConfigureAwait(false))
+                    {
+                        var name = $"{space}/{status.Name}";
+                        unattended[name] = earlier?.Unattended.GetValueOrDefault(name, now) ?? now;
+                    }
+                }
             }
         }
 
-        return new(queues, projections);
+        return new(queues, projections) { Unattended = unattended, Now = now };
     }
 
     /// <summary>They hold neither errors nor names of reminders, because users without rights on keys can see them.
@@ -54,6 +75,11 @@ internal sealed record JobSurvey(
         .. About(
             "projection-incomplete", Warning, "the read models of these projections may be incomplete",
             NamesOf(status => status.Warning is not null), "'skv projections' says why."),
+        .. About(
+            "projection-unattended", Warning, "no member runs these projections",
+            Unattended.Where(one => Now - one.Value >= UnattendedMax.Ticks).Select(one => one.Key),
+            "Their read models fall behind, and deleted events are kept for them. Start the application, or remove a "
+            + "retired one with 'skv projection delete'."),
         .. About(
             "reminders-failed", Warning, "reminders have used up their attempts in these queues",
             Queues.Where(one => one.Failed > 0).Select(one => $"{one.Queue} ({one.Failed})"),

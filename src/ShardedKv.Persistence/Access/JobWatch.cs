@@ -27,6 +27,7 @@ internal sealed class JobWatch
     private readonly ActorSystem _system;
     private readonly IKvStore? _store;
     private volatile TimeProvider? _time;
+    private volatile JobSurvey? _last;
 
     private JobWatch(ActorSystem system, IKvStore? store)
     {
@@ -68,7 +69,7 @@ internal sealed class JobWatch
                 ? TimeBounds.Of(time)
                 : await IStoreInternals.Of(store).GetTimeAsync().ConfigureAwait(false);
             var calls = new StoreCalls(store, ReadTimeout, stop);
-            survey = await JobSurvey.ReadAsync(calls, now?.Earliest.UtcTicks ?? DateTime.UtcNow.Ticks)
+            _last = survey = await JobSurvey.ReadAsync(calls, now?.Earliest.UtcTicks ?? DateTime.UtcNow.Ticks, _last)
                 .ConfigureAwait(false);
             var queues = survey.Queues.UnionBy(_included.Values, one => one.Queue);
             JobMetrics.ReportQueues(_system, this, [.. queues], stop);

@@ -101,7 +101,8 @@ internal sealed class KeptEventSweeper(KeptEvents kept)
         {
             var rows = new ProjectionRows(kept.Store, new ProjectionKeys(kept.Keys.Name, name));
             if (await rows.ReadAsync().ConfigureAwait(false) is { } stored
-                && !await rows.HasPassedAsync(offset, stored, kept.Keys).ConfigureAwait(false))
+                && (stored.Row.Next is not null
+                    || !await rows.HasPassedAsync(offset, stored, kept.Keys).ConfigureAwait(false)))
             {
                 return false;
             }

@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Persistence.Formats;
 
@@ -10,7 +11,26 @@ internal sealed class ProjectionKeys(string journal, string name)
 {
     private readonly KeySpace _space = new(journal, name);
 
+    public string Journal => journal;
+
     public string Name => name;
+
+    /// <summary>Whether the keys of the slices are those of a rebuild, which have other kinds.</summary>
+    public bool IsOfRebuild { get; private init; }
+
+    public ProjectionKeys OfRebuild => new(journal, name) { IsOfRebuild = true };
+
+    /// <summary>All rows of the slices: their offsets, their notes, their gate and its plans.</summary>
+    public KeyRange[] OfSlices =>
+        [KeyRange.Prefix(_space.Stored(IsOfRebuild ? 'B' : 'S')), Notes, KeyRange.Only(Gate), Plans];
+
+    /// <summary>Holds a <see cref="GateRow"/>.</summary>
+    public Key Gate => _space.Stored(IsOfRebuild ? 'H' : 'G');
+
+    public KeyRange Plans => KeyRange.Prefix(_space.Stored(IsOfRebuild ? 'C' : 'A'));
+
+    /// <summary>The lock of the process that takes a rebuild through its stages.</summary>
+    public Key RebuildLock => _space.Stored('U');
 
     /// <summary>Holds the <see cref="ProjectionRow"/>.</summary>
     public Key Control => _space.Watchable('P');
@@ -26,11 +46,19 @@ internal sealed class ProjectionKeys(string journal, string name)
         slices == 1 ? 0 : (int)(RoutingKey.Of(Encoding.UTF8.GetBytes(persistenceId)).Value % (uint)slices);
 
     /// <summary>Holds a <see cref="SliceRow"/>.</summary>
-    public Key Slice(int slice) => _space.Stored('S', [(byte)slice]);
+    public Key Slice(int slice) => _space.Stored(IsOfRebuild ? 'B' : 'S', [(byte)slice]);
+
+    /// <summary>An empty value that each commit of a slice writes, for those who wait for an event.</summary>
+    public Key Signal(int slice) => _space.Watchable('W', [(byte)slice]);
+
+    /// <summary>The rows that hold the writes of a large event.</summary>
+    public NumberedKeys Plan(long plan) => new(_space.Stored(IsOfRebuild ? 'C' : 'A', JournalKeys.BytesOf(plan)));
+
+    public HiddenModel HiddenModel(string prefix) => new($"{journal}/{name}", prefix);
 
     /// <summary>The lock of the process that runs a slice.</summary>
     public Key Lock(int slice, int version) =>
-        _space.Stored('K', [(byte)slice, .. version == 0 ? [] : JournalKeys.BytesOf(version)]);
+        _space.Stored(IsOfRebuild ? 'L' : 'K', [(byte)slice, .. version == 0 ? [] : JournalKeys.BytesOf(version)]);
 
     /// <summary>A lock that all members with this version wait for, so that it is taken while any of them runs.
     /// </summary>
@@ -39,12 +67,12 @@ internal sealed class ProjectionKeys(string journal, string name)
     /// <summary>Each holds a <see cref="SkipRow"/>, under the event's offset.</summary>
     public NumberedKeys Skips => new(_space.Stored('J'));
 
-    public KeyRange Notes => KeyRange.Prefix(_space.Stored('O'));
+    public KeyRange Notes => KeyRange.Prefix(_space.Stored(IsOfRebuild ? 'Q' : 'O'));
 
     public static NoteKind KindOf(Key note) => (NoteKind)note.Span[^2];
 
     /// <summary>Holds a <see cref="ProjectionNote"/>.</summary>
-    public Key Note(NoteKind kind, int slice) => _space.Stored('O', [(byte)kind, (byte)slice]);
+    public Key Note(NoteKind kind, int slice) => _space.Stored(IsOfRebuild ? 'Q' : 'O', [(byte)kind, (byte)slice]);
 }
 
 /// <summary>The numbers are part of the stored format.</summary>

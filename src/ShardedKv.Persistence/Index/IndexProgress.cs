@@ -48,13 +48,22 @@ internal static class IndexProgress
         StoreCalls store, JournalKeys keys, IndexInterest? interest = null)
     {
         var tips = await TipsAsync(store, keys).ConfigureAwait(false);
+        return await UntilAsync(
+            store, keys, state => tips.Zip(state.Positions).All(one => one.Second > one.First), interest)
+            .ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="CurrentAsync" path="/param"/>
+    public static async Task<IndexState> UntilAsync(
+        StoreCalls store, JournalKeys keys, Func<IndexState, bool> isReached, IndexInterest? interest)
+    {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation);
         var changed = new ChangeSignal(
             store with { Cancellation = patience.Token }, KeyRange.Only(keys.Index.State), () => interest?.Show());
         while (true)
         {
             var (state, _) = await StateAsync(store, keys).ConfigureAwait(false);
-            if (tips.Zip(state.Positions).All(partition => partition.Second > partition.First))
+            if (isReached(state))
             {
                 return state;
             }

@@ -23,8 +23,8 @@ internal sealed class HangWatch : IAsyncDisposable
     public static EventName NameOf(IndexedEvent one) =>
         new() { PersistenceId = one.PersistenceId, SequenceNr = one.Numbered.SequenceNr, Offset = one.Offset };
 
-    public static string Describe(IndexedEvent one) =>
-        $"Event {one.Numbered.SequenceNr} of '{one.PersistenceId}', at offset {one.Offset},";
+    public static string Describe(EventName one) =>
+        $"Event {one.SequenceNr} of '{one.PersistenceId}', at offset {one.Offset},";
 
     public void Begin(IndexedEvent handled) => _call = new(handled, Stopwatch.GetTimestamp());
 
@@ -50,9 +50,10 @@ internal sealed class HangWatch : IAsyncDisposable
             var call = _call;
             if (call is not null && call != reported && Stopwatch.GetElapsedTime(call.Began) >= patience)
             {
-                var error = $"{Describe(call.Event)} has been in the handler for more than {patience.TotalSeconds} s.";
+                var name = NameOf(call.Event);
+                var error = $"{Describe(name)} has been in the handler for more than {patience.TotalSeconds} s.";
                 log.Error("The projection '{0}' hangs. {1}", slice.Projection.Name, error);
-                await slice.Notes.HangAsync(slice.Number, NameOf(call.Event), error).ConfigureAwait(false);
+                await slice.Notes.HangAsync(slice.Number, name, error).ConfigureAwait(false);
                 (reported, isNoted) = (call, true);
             }
             else if (isNoted && (call is null || (reported is not null && call != reported)))

@@ -18,6 +18,10 @@ public sealed record KvProjection
     /// <summary>The largest <see cref="BatchSize"/>.</summary>
     public const int BatchSizeMax = 1_000;
 
+    /// <summary>The most keys that one event can read and write, counted together. An event that needs more than a
+    /// transaction's 1,000 is applied in steps, and needs a <see cref="ReadModelPrefix"/>.</summary>
+    public const int EventKeysMax = 1_000_000;
+
     private const int PrefixBytesMax = 1_024;
 
     /// <summary>
@@ -68,13 +72,13 @@ public sealed record KvProjection
 
     /// <summary>
     /// How long no member with a higher <see cref="Version"/> must have run before this one takes over, as after a
-    /// rollback. The default is 30 s.
+    /// rollback. The default is 750 ms. A member that crashes counts as running for up to 4 s more.
     /// </summary>
     public TimeSpan TakesOverAfter
     {
         get;
         init => field = Checked(value, TimeSpan.Zero, TimeSpan.FromDays(365));
-    } = TimeSpan.FromSeconds(30);
+    } = TimeSpan.FromMilliseconds(750);
 
     /// <summary>
     /// Makes a new projection leave out the events that were persisted before its first member started it. A rebuild
@@ -104,7 +108,7 @@ public sealed record KvProjection
     } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The prefix of the keys that the handler writes. A rebuild deletes all keys that begin with it, and is refused
+    /// The prefix of the keys that the handler writes. A rebuild replaces all keys that begin with it, and is refused
     /// without one. The handler still names its keys in full, and fails if it writes any other. The same holds for
     /// the names of typed collections.
     /// </summary>
@@ -158,6 +162,10 @@ public sealed record KvProjection
         HighestVersion = Version,
         StartOffset = StartsAfter,
     };
+
+    /// <summary>Whether the rebuild that runs is one for this definition.</summary>
+    internal bool Replays(ProjectionRow stored) =>
+        stored.Next is { } next && next.Version == Version && Handler is not null && ObstacleIn(next) is null;
 
     /// <returns>Why this definition cannot go on from what is stored; null if it can, or is merely paused.</returns>
     internal string? ObstacleIn(ProjectionRow stored)

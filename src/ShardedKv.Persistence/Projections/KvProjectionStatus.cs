@@ -28,6 +28,10 @@ public sealed record KvProjectionStatus
 
     /// <summary>The <see cref="KvProjection.Version"/> of the members that run it.</summary>
     public int Version { get; init; }
+
+    /// <summary>How much of the journal a rebuild has replayed beside the read model, or null if none runs. At 100, the
+    /// new model is being copied over the old one.</summary>
+    public int? RebuiltPercent { get; init; }
 }
 
 /// <summary>An event that a projection was told to skip.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence.Query;
-using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
@@ -18,8 +17,6 @@ namespace ShardedKv.Persistence;
 /// </remarks>
 public sealed class KvProjections
 {
-    private static readonly RetryPolicy Polling = new() { PauseMax = TimeSpan.FromMilliseconds(100) };
-
     private readonly ConcurrentDictionary<string, StartedProjection> _started = new(StringComparer.Ordinal);
     private readonly JournalAccess _journal;
     private readonly Func<IndexedEvent, IEnumerable<EventEnvelope>> _envelopesOf;
@@ -49,7 +46,7 @@ public sealed class KvProjections
         }
 
         var rival = _started.Values.Select(other => other.Definition)
-            .FirstOrDefault(other => ProjectionControl.Overlap(other.ToRow(), projection.ToRow()));
+            .FirstOrDefault(other => PrefixRivals.Overlap(other.ReadModelPrefix, projection.ReadModelPrefix));
         if (rival is not null && rival.Name != projection.Name)
         {
             throw new InvalidOperationException(
@@ -71,35 +68,32 @@ public sealed class KvProjections
             _system, _journal.Settings.Name, projection.Name, () => GetStatusAsync(projection.Name, stop), stop);
     }
 
-    /// <summary>Waits until a projection has handled every event that was persisted before this call.</summary>
+    /// <summary>Waits until a projection has handled every event that was persisted before this call. It does not wait
+    /// for a rebuild beside the read model. In a request, prefer <see cref="WaitForEventAsync"/>.</summary>
     /// <exception cref="TimeoutException">It has not got so far in time. The message says why.</exception>
-    public async Task WaitAsync(string name, TimeSpan timeout, CancellationToken cancellation = default)
+    public Task WaitAsync(string name, TimeSpan timeout, CancellationToken cancellation = default) =>
+        new ProjectionWaits(this, _journal, name, timeout, cancellation).ForAllAsync(includesRebuild: false);
+
+    /// <summary>Waits until a projection has handled the events of one persistence ID up to a sequence number, so that
+    /// a request can read its own write. Neither other slices nor later events hold it up.</summary>
+    /// <param name="sequenceNr">The actor's <c>LastSequenceNr</c> once it has persisted the event. That event need not
+    /// have the projection's tag.</param>
+    /// <exception cref="KvPersistenceException">The journal has no such event.</exception>
+    /// <inheritdoc cref="WaitAsync" path="/exception"/>
+    public Task WaitForEventAsync(
+        string name, string persistenceId, long sequenceNr, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        end.CancelAfter(timeout);
-        var reason = "The store has not answered, or has not yet given the newest events their offsets.";
-        try
-        {
-            var (rows, stored) = await FindAsync(name, end.Token).ConfigureAwait(false);
-            var last = await LastOffsetAsync(rows).ConfigureAwait(false);
-            var polls = new RetryLoop(Polling);
-            while (!await rows.HasPassedAsync(last, stored, _journal.Keys).ConfigureAwait(false))
-            {
-                var status = await ProgressAsync(name, rows, stored).ConfigureAwait(false);
-                reason = status.Error ?? (status.IsPaused ? "It is paused."
-                    : status.Version > _started.GetValueOrDefault(name)?.Definition.Version
-                        ? $"It is at offset {status.Offset} of {last}, "
-                            + $"and only members with version {status.Version} run it."
-                    : $"It is at offset {status.Offset} of {last}.");
-                await polls.PauseAsync(null, end.Token).ConfigureAwait(false);
-                (rows, stored) = await FindAsync(name, end.Token).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (end.IsCancellationRequested && !cancellation.IsCancellationRequested)
-        {
-            throw new TimeoutException($"The projection '{name}' has not caught up in time. {reason}");
-        }
+        ArgumentOutOfRangeException.ThrowIfNegative(sequenceNr);
+        return new ProjectionWaits(this, _journal, name, timeout, cancellation)
+            .ForEventAsync(_journal.Keys.Of(persistenceId), sequenceNr);
     }
+
+    /// <summary>Waits until readers see the result of the last rebuild, and then as <see cref="WaitAsync"/> does.
+    /// </summary>
+    /// <exception cref="KvPersistenceException">That rebuild was cancelled, by a call or by a rollback.</exception>
+    /// <inheritdoc cref="WaitAsync" path="/exception"/>
+    public Task WaitForRebuildAsync(string name, TimeSpan timeout, CancellationToken cancellation = default) =>
+        new ProjectionWaits(this, _journal, name, timeout, cancellation).ForAllAsync(includesRebuild: true);
 
     /// <summary>Returns how far a projection has got, and what stops it.</summary>
     public async Task<KvProjectionStatus> GetStatusAsync(string name, CancellationToken cancellation = default)
@@ -130,6 +124,8 @@ public sealed class KvProjections
         ControlAsync(name, control => control.PauseAsync(), cancellation);
 
     /// <summary>Lets a paused projection go on, or a failing one try again at once.</summary>
+    /// <exception cref="InvalidOperationException">It has never begun, and its prefix overlaps that of another one.
+    /// </exception>
     public Task ResumeAsync(string name, CancellationToken cancellation = default) =>
         ControlAsync(name, control => control.ResumeAsync(), cancellation);
 
@@ -162,16 +158,24 @@ public sealed class KvProjections
         ControlAsync(name, control => control.DismissWarningAsync(), cancellation);
 
     /// <summary>
-    /// Has a projection delete the keys under its <see cref="KvProjection.ReadModelPrefix"/>, and handle all events
-    /// again. If this member has started the projection, its definition replaces the stored one. It returns when the
-    /// order is stored, and <see cref="WaitAsync"/> waits for the result.
+    /// Has a projection handle all events again, and replace the keys under its
+    /// <see cref="KvProjection.ReadModelPrefix"/> with the result. The old read model serves and follows new events
+    /// meanwhile. If this member has started the projection, its definition replaces the stored one. It returns when
+    /// the order is stored, and <see cref="WaitForRebuildAsync"/> waits for the result.
     /// </summary>
+    /// <remarks>A projection with outside effects has no transaction, so its keys are deleted first.</remarks>
     /// <exception cref="InvalidOperationException">
-    /// The projection writes to the store but has no prefix, its prefix overlaps that of another one that is not
-    /// paused, or a member with a higher <see cref="KvProjection.Version"/> than this one's runs.
+    /// The projection writes to the store but has no prefix, its prefix overlaps that of another one, or a member with
+    /// a higher <see cref="KvProjection.Version"/> than this one's runs.
     /// </exception>
     public Task RebuildAsync(string name, CancellationToken cancellation = default) =>
         ControlAsync(name, control => control.RebuildAsync(), cancellation);
+
+    /// <summary>Ends a rebuild, and leaves the old read model in use.</summary>
+    /// <exception cref="InvalidOperationException">No rebuild runs, or it has begun to replace the old model.
+    /// </exception>
+    public Task CancelRebuildAsync(string name, CancellationToken cancellation = default) =>
+        ControlAsync(name, control => control.CancelRebuildAsync(), cancellation);
 
     /// <summary>
     /// Deletes what is stored about a projection, so that it is no longer listed and no events are kept for it. A
@@ -184,6 +188,24 @@ public sealed class KvProjections
     public Task DeleteAsync(string name, bool withReadModel = false, CancellationToken cancellation = default) =>
         ControlAsync(name, control => control.DeleteAsync(withReadModel), cancellation);
 
+    internal async Task<KvProjectionStatus> ProgressAsync(string name, ProjectionRows rows, StoredProjection stored)
+    {
+        var status = await rows.StatusAsync(name, stored, _journal.Keys).ConfigureAwait(false);
+        return DefinitionOf(name) is { } own && !own.Replays(stored.Row) && own.ObstacleIn(stored.Row) is { } obstacle
+            ? status with { Error = obstacle, FailedOffset = null }
+            : status;
+    }
+
+    internal async Task<(ProjectionRows Rows, StoredProjection Stored)> FindAsync(
+        string name, CancellationToken cancellation)
+    {
+        var control = await ControlOfAsync(name, cancellation).ConfigureAwait(false);
+        return (control.Rows, await control.FindAsync().ConfigureAwait(false));
+    }
+
+    /// <returns>Null if this member has not started the projection.</returns>
+    internal KvProjection? DefinitionOf(string name) => _started.GetValueOrDefault(name)?.Definition;
+
     private async Task ControlAsync(
         string name, Func<ProjectionControl, Task> change, CancellationToken cancellation) =>
         await change(await ControlOfAsync(name, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
@@ -194,21 +216,6 @@ public sealed class KvProjections
         return new(new(await StoreAsync(cancellation).ConfigureAwait(false), keys), _journal.Keys, _started);
     }
 
-    private async Task<KvProjectionStatus> ProgressAsync(string name, ProjectionRows rows, StoredProjection stored)
-    {
-        var status = await rows.StatusAsync(name, stored, _journal.Keys).ConfigureAwait(false);
-        return _started.GetValueOrDefault(name)?.Definition.ObstacleIn(stored.Row) is { } own
-            ? status with { Error = own, FailedOffset = null }
-            : status;
-    }
-
-    private async Task<(ProjectionRows Rows, StoredProjection Stored)> FindAsync(
-        string name, CancellationToken cancellation)
-    {
-        var control = await ControlOfAsync(name, cancellation).ConfigureAwait(false);
-        return (control.Rows, await control.FindAsync().ConfigureAwait(false));
-    }
-
     private async Task<StoreCalls> StoreAsync(CancellationToken cancellation)
     {
         var open = await _journal.OpenAsync().WaitAsync(cancellation).ConfigureAwait(false);
@@ -216,7 +223,7 @@ public sealed class KvProjections
     }
 
     /// <summary>Waits until every event that has been persisted has its offset.</summary>
-    private async Task<long> LastOffsetAsync(ProjectionRows rows)
+    internal async Task<long> LastOffsetAsync(ProjectionRows rows)
     {
         var open = await _journal.OpenAsync().ConfigureAwait(false);
         return (await IndexProgress.CurrentAsync(rows.Store, _journal.Keys, open.Interest).ConfigureAwait(false))

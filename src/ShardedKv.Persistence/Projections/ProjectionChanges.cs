@@ -25,26 +25,65 @@ internal static class ProjectionChanges
     /// <summary>All slices are at the row's start.</summary>
     public static ProjectionState Beginning(ProjectionRow row) => At(row, row.StartOffset);
 
+    /// <summary>The definition after a rebuild.</summary>
     /// <param name="own">This member's definition, which replaces the stored one; null if it has none.</param>
     /// <exception cref="InvalidOperationException">The projection cannot be rebuilt.</exception>
-    public static ProjectionState Rebuilt(string name, ProjectionState stored, KvProjection? own)
+    public static ProjectionRow DefinitionOfRebuild(string name, ProjectionRow before, KvProjection? own)
     {
-        var before = stored.Row;
-        var row = own?.ToRow() ?? new(before) { IsPaused = false, FoundKeys = false };
-        row.IsClearing = row.ReadModelPrefix.Length > 0;
-        if (!row.IsClearing && row.IsExactlyOnce)
+        var row = own?.ToRow() ?? new()
         {
-            throw new InvalidOperationException(
-                $"The projection '{name}' has no ReadModelPrefix, so a rebuild could not delete its keys, and every "
-                + "event would count twice. Give it one, and call this on a member that has started it.");
-        }
-
-        row.StartOffset = own is { StartsAtEnd: true } ? before.StartOffset : row.StartOffset;
+            Tag = before.Tag,
+            Slices = before.Slices,
+            IsExactlyOnce = before.IsExactlyOnce,
+            ReadModelPrefix = before.ReadModelPrefix,
+            Version = before.Version,
+        };
+        row.StartOffset = own is { StartsAtEnd: false } ? own.StartsAfter : before.StartOffset;
         (row.Rebuilds, row.HighestVersion) = (before.Rebuilds + 1, row.Version);
-        row.BeforeReslicing.Clear();
+        return row.ReadModelPrefix.Length > 0 || !row.IsExactlyOnce ? row : throw new InvalidOperationException(
+            $"The projection '{name}' has no ReadModelPrefix, so a rebuild could not delete its keys, and every "
+            + "event would count twice. Give it one, and call this on a member that has started it.");
+    }
+
+    /// <summary>Only the writes of a transaction can be led to a hidden model. And a projection that has not begun, or
+    /// is being rebuilt in place, has no model that is worth keeping.</summary>
+    public static bool CanRebuildBeside(ProjectionRow before, ProjectionRow next) =>
+        before is { IsExactlyOnce: true, FoundKeys: false, IsClearing: false } && next.IsExactlyOnce;
+
+    /// <summary>The projection deletes its read model, and begins again.</summary>
+    public static ProjectionState RebuiltInPlace(ProjectionState stored, ProjectionRow next) => Beginning(new(next)
+    {
+        IsClearing = next.ReadModelPrefix.Length > 0,
+        HasLeftovers = RebuildRunner.HasWork(stored.Row),
+        BeforeRebuilds = { HandledBy(stored) },
+    });
+
+    /// <summary>The rebuild has the same slices as the projection, so that each can follow one of those. It handles no
+    /// event before they have, so all of its events are old.</summary>
+    public static ProjectionRow RebuiltBeside(ProjectionRow before, ProjectionRow next)
+    {
+        var endless = new ProjectionState(before, [new SliceRow { Offset = long.MaxValue }]);
+        return new(before)
+        {
+            Next = new(next) { Slices = before.Slices, BeforeRebuilds = { HandledBy(endless) } },
+            HasLeftovers = true,
+            IsPaused = false,
+            IsSwitching = false,
+            WasCancelled = false,
+        };
+    }
+
+    public static ProjectionRow Cancelled(ProjectionRow row) =>
+        new(row) { Next = null, HasLeftovers = true, IsSwitching = false, WasCancelled = true };
+
+    /// <summary>The rebuild has reached the slices, which now go on with its definition and its model.</summary>
+    public static ProjectionState Switched(ProjectionState stored)
+    {
+        var row = new ProjectionRow(stored.Row.Next) { IsCopying = true };
         row.BeforeRebuilds.Clear();
-        row.BeforeRebuilds.Add(Furthest([.. before.BeforeRebuilds, .. before.BeforeReslicing, OffsetsOf(stored)]));
-        return Beginning(row);
+        row.BeforeRebuilds.Add(HandledBy(stored));
+        return new(
+            row, [.. stored.Slices.Select(slice => SliceAt(Math.Max(slice.Offset, row.StartOffset), row.Version))]);
     }
 
     /// <summary>The new slices begin where the slowest old one is, and leave out what the others have handled.
@@ -61,18 +100,34 @@ internal static class ProjectionChanges
 
     /// <summary>A version that runs for the first time marks the slices as its own. So a lower number there later shows
     /// that an older version has handled events in between.</summary>
-    public static ProjectionState TakenOver(ProjectionState stored, int version) => new(
-        new(stored.Row) { Version = version, HighestVersion = Math.Max(version, stored.Row.HighestVersion) },
-        version > stored.Row.HighestVersion
-            ? Array.ConvertAll(stored.Slices, slice => new SliceRow(slice) { Version = version })
-            : stored.Slices);
+    /// <remarks>One version makes the whole of a new model. So a higher one begins a running rebuild again, and a
+    /// rollback cancels it.</remarks>
+    public static ProjectionState TakenOver(ProjectionState stored, int version)
+    {
+        var row = stored.Row.Next is not { } next || next.Version == version ? stored.Row
+            : next.Version > version || next.Tag != stored.Row.Tag || next.ReadModelPrefix != stored.Row.ReadModelPrefix
+            ? Cancelled(stored.Row)
+            : new(stored.Row)
+            {
+                Next = new(next) { Version = version, HighestVersion = version },
+                HasLeftovers = true,
+                IsSwitching = false,
+            };
+        return new(
+            new(row) { Version = version, HighestVersion = Math.Max(version, row.HighestVersion) },
+            version > row.HighestVersion
+                ? Array.ConvertAll(stored.Slices, slice => new SliceRow(slice) { Version = version })
+                : stored.Slices);
+    }
 
-    private static ProjectionState At(ProjectionRow row, long offset, int? version = null) => new(
-        row,
-        [
-            .. Enumerable.Repeat(
-                new SliceRow { Offset = offset, Version = version ?? row.Version, ReadsKeptEvents = true }, row.Slices),
-        ]);
+    private static ProjectionState At(ProjectionRow row, long offset, int? version = null) =>
+        new(row, [.. Enumerable.Repeat(SliceAt(offset, version ?? row.Version), row.Slices)]);
+
+    private static SliceRow SliceAt(long offset, int version) =>
+        new() { Offset = offset, Version = version, ReadsKeptEvents = true };
+
+    private static IEnumerable<SliceOffsets> HandledBy(ProjectionState state) =>
+        Furthest([.. state.Row.BeforeRebuilds, .. state.Row.BeforeReslicing, OffsetsOf(state)]);
 
     private static SliceOffsets OffsetsOf(ProjectionState state) => new()
     {

@@ -14,11 +14,10 @@ internal sealed class ProjectionControl(
 
     public ProjectionRows Rows => rows;
 
-    private KvProjection? Own => started.GetValueOrDefault(_name)?.Definition;
+    /// <summary>The store in which it looks for other projections, whatever the caller's rights are.</summary>
+    public StoreCalls Whole { get; init; } = rows.Store;
 
-    public static bool Overlap(ProjectionRow one, ProjectionRow other) =>
-        Math.Min(one.ReadModelPrefix.Length, other.ReadModelPrefix.Length) is > 0 and var shorter
-        && one.ReadModelPrefix[..shorter] == other.ReadModelPrefix[..shorter];
+    private KvProjection? Own => started.GetValueOrDefault(_name)?.Definition;
 
     public static async Task<SortedSet<string>> NamesAsync(
         StoreCalls store, JournalKeys journal, IReadOnlyDictionary<string, StartedProjection> started)
@@ -33,8 +32,12 @@ internal sealed class ProjectionControl(
 
     public Task PauseAsync() => ChangeAsync(stored => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = true }));
 
-    public Task ResumeAsync() =>
-        ChangeAsync(stored => rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = false, FoundKeys = false }));
+    public Task ResumeAsync() => ChangeAsync(async stored =>
+    {
+        await CheckPrefixAsync(stored.Row.FoundKeys ? stored.Row : new(), "A later rebuild").ConfigureAwait(false);
+        return await rows.ReplaceAsync(stored, new(stored.Row) { IsPaused = false, FoundKeys = false, Rival = "" })
+            .ConfigureAwait(false);
+    });
 
     public Task SkipAsync(long offset) => ChangeAsync(stored => new SkippedEvents(rows).AddAsync(stored, offset));
 
@@ -42,12 +45,35 @@ internal sealed class ProjectionControl(
 
     public Task RebuildAsync() => ChangeAsync(async stored =>
     {
-        var own = Own;
         await CheckRebuildAsync(stored).ConfigureAwait(false);
-        var start = own is { StartsAtEnd: true } ? stored.Row.StartOffset : (own?.ToRow() ?? stored.Row).StartOffset;
-        var notes = await ProjectionNotes.AtBeginningAsync(rows, journal, start).ConfigureAwait(false);
-        return await rows.ChangeAsync(stored, state => ProjectionChanges.Rebuilt(_name, state, own), notes)
+        var next = ProjectionChanges.DefinitionOfRebuild(_name, stored.Row, Own);
+        if (await RebuildsBesideAsync(stored).ConfigureAwait(false))
+        {
+            return await rows.ReplaceAsync(stored, ProjectionChanges.RebuiltBeside(stored.Row, next))
+                .ConfigureAwait(false);
+        }
+
+        var notes = await ProjectionNotes.AtBeginningAsync(rows, journal, next.StartOffset).ConfigureAwait(false);
+        return await rows.ChangeAsync(
+            stored, state => ProjectionChanges.RebuiltInPlace(state, next), [.. notes, new Delete(rows.Keys.Gate)])
             .ConfigureAwait(false);
+    });
+
+    /// <summary>Whether the old read model would serve during a rebuild. No grant opens the hidden model, so a login
+    /// without rights on all keys rebuilds in place.</summary>
+    public async Task<bool> RebuildsBesideAsync(StoredProjection stored) =>
+        ProjectionChanges.CanRebuildBeside(stored.Row, Own?.ToRow() ?? stored.Row)
+        && await rows.HasLevelAsync().ConfigureAwait(false)
+        && await Whole.AskAsync(new Get(rows.Keys.HiddenModel("").Keys.Bytes)).ConfigureAwait(false)
+            is not Rejected { Reason: RejectReason.Forbidden };
+
+    public Task CancelRebuildAsync() => ChangeAsync(stored => stored.Row switch
+    {
+        { Next: not null } => rows.ReplaceAsync(stored, ProjectionChanges.Cancelled(stored.Row)),
+        { WasCancelled: true } => Task.FromResult(true),
+        _ => throw new InvalidOperationException(stored.Row.IsCopying
+            ? $"The rebuild of '{_name}' has begun to replace the old read model, so it can no longer be cancelled."
+            : $"The projection '{_name}' is not being rebuilt beside its read model, so there is nothing to cancel."),
     });
 
     /// <exception cref="InvalidOperationException">A rebuild is refused.</exception>
@@ -91,7 +117,8 @@ internal sealed class ProjectionControl(
         while (await rows.ReadAsync().ConfigureAwait(false) is { } left)
         {
             _ = left.Row.IsPaused ? 0 : throw new KvPersistenceException($"Another caller has resumed '{_name}'.");
-            _ = (!withReadModel || await rows.ClearAsync(left).ConfigureAwait(false))
+            _ = await TryClearRebuildAsync(left).ConfigureAwait(false)
+                && (!withReadModel || await rows.ClearAsync(left).ConfigureAwait(false))
                 && await rows.DeleteAsync(left).ConfigureAwait(false);
             await retries.PauseAsync(null, rows.Store.Cancellation).ConfigureAwait(false);
         }
@@ -99,19 +126,28 @@ internal sealed class ProjectionControl(
         started.GetValueOrDefault(_name)?.End();
     }
 
+    private async Task<bool> TryClearRebuildAsync(StoredProjection stored)
+    {
+        try
+        {
+            await (RebuildRunner.HasWork(stored.Row)
+                ? RebuildRunner.ClearAsync(rows with { Store = Whole }, stored)
+                : Task.CompletedTask).ConfigureAwait(false);
+            return true;
+        }
+        catch (JobTakenOverException)
+        {
+            return false;
+        }
+    }
+
     private async Task CheckPrefixAsync(ProjectionRow own, string action)
     {
-        var names = await NamesAsync(rows.Store, journal, started).ConfigureAwait(false);
-        foreach (var other in names.Where(other => other != _name))
+        if (await PrefixRivals.FindAsync(Whole, rows.Keys, own.ReadModelPrefix).ConfigureAwait(false) is { } rival)
         {
-            var rival = await new ProjectionControl(rows with { Keys = new(journal.Name, other) }, journal, started)
-                .FindAsync().ConfigureAwait(false);
-            if (!rival.Row.IsPaused && Overlap(own, rival.Row))
-            {
-                throw new InvalidOperationException(
-                    $"{action} of '{_name}' would delete keys of the projection '{other}', because their prefixes "
-                    + $"overlap. If you no longer use '{other}', pause it first.");
-            }
+            throw new InvalidOperationException(
+                $"{action} of '{_name}' would delete keys of {rival}, because their prefixes overlap. If you no "
+                + "longer use that one, delete it first, without its read model.");
         }
     }
 

@@ -122,6 +122,11 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
     private Task<bool> CommitAsync(KvRequest write) => Rows.Store.CommitAsync([Rows.Unchanged(Stored)], [write]);
 }
 
+/// <summary>What holds up a slice.</summary>
+/// <param name="Event">Null if the error is about no event.</param>
+/// <param name="Details">The error with its stack trace, if that is known.</param>
+internal sealed record SliceStop(string Error, EventName? Event, string? Details);
+
 /// <summary>A projection's notes as they were read, and what they mean.</summary>
 internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
 {
@@ -144,12 +149,12 @@ internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
     }
 
     /// <summary>The errors that hold up slices now.</summary>
-    public IEnumerable<(string? Error, EventName? Event)> Stuck(SliceRow[] slices) => All
+    public IEnumerable<SliceStop> Stuck(SliceRow[] slices) => All
         .Where(one => ProjectionKeys.KindOf(one.Key) == NoteKind.Hang
             && one.Note.Event.Offset > slices.ElementAtOrDefault(one.Key.Span[^1])?.Offset)
-        .Select(one => ((string?)one.Note.Text, (EventName?)one.Note.Event))
-        .Concat(slices.Where(slice => slice.Error.Length > 0)
-            .Select(slice => ((string?)slice.Error, (EventName?)slice.Failed)));
+        .Select(one => new SliceStop(one.Note.Text, one.Note.Event, null))
+        .Concat(slices.Where(slice => slice.Error.Length > 0).Select(slice =>
+            new SliceStop(slice.Error, slice.Failed, slice.DetailedError == slice.Error ? slice.Details : null)));
 
     public string? Refusal(Revision current) => All.Find(
         one => ProjectionKeys.KindOf(one.Key) == NoteKind.Refusal && one.Note.Revision == current.Value).Note?.Text;

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
@@ -15,12 +16,18 @@ internal sealed record StoredProjection(ProjectionRow Row, Revision Revision)
 {
     public string? Tag => Row.Tag.Length == 0 ? null : Row.Tag;
 
+    /// <summary>The definition of a rebuild whose slices may run; null if there is none.</summary>
+    public StoredProjection? Next =>
+        Row is { Next: { } next, IsCopying: false, HasLeftovers: false } ? new(next, Revision) : null;
+
     /// <summary>Why the projection has paused itself; null if it has not.</summary>
-    public string? Obstacle => Row.FoundKeys
-        ? $"The prefix '{Row.ReadModelPrefix}' had keys before the projection's first event, so events could count "
+    public string? Obstacle => !Row.FoundKeys ? null
+        : Row.Rival.Length > 0
+        ? $"The prefix '{Row.ReadModelPrefix}' overlaps that of {Row.Rival}, so a rebuild of one would delete keys of "
+            + "the other. Give this one another prefix and call RebuildAsync, or delete one of them."
+        : $"The prefix '{Row.ReadModelPrefix}' had keys before the projection's first event, so events could count "
             + "twice. Call RebuildAsync to delete those keys, or ResumeAsync to keep them. 'skv projection' can do "
-            + "both."
-        : null;
+            + "both.";
 }
 
 /// <summary>Reads and changes what is stored about one projection.</summary>
@@ -31,12 +38,17 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <summary>So many of the longest keys fit into a transaction.</summary>
     private const int KeysClearedAtOnce = 200;
 
+    /// <summary>The rows of a rebuild's slices.</summary>
+    public ProjectionRows OfRebuild => this with { Keys = Keys.OfRebuild };
+
     /// <summary>The names of a journal's projections, in order.</summary>
     public static IAsyncEnumerable<string> NamesAsync(StoreCalls store, string journal) => store
         .PagesAsync(new Scan(ProjectionKeys.ListOf(journal)))
         .SelectMany(rows => rows.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
 
     public static SliceRow SliceIn(Found? found) => found is null ? new() : SliceRow.Parser.ParseFrom(found.Value.Span);
+
+    public static GateRow? GateIn(Found? found) => found is null ? null : GateRow.Parser.ParseFrom(found.Value.Span);
 
     /// <summary>It reads no event, and so needs no actor system.</summary>
     public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
@@ -51,7 +63,11 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         }
 
         var waiting = await FirstAfterAsync(offset, stored, journal).ConfigureAwait(false);
-        var stuck = notes.Stuck(slices).FirstOrDefault();
+        var (percent, replayStops) = await ReplayAsync(stored, offset).ConfigureAwait(false);
+        var stuck = notes.Stuck(slices).Concat(replayStops.Select(stop => stop with
+        {
+            Error = $"The rebuild has stopped, and the old read model stays in use. {stop.Error}",
+        })).FirstOrDefault();
         return new KvProjectionStatus
         {
             Name = name,
@@ -61,11 +77,24 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
 
             // The writer's clock may be ahead, but only a projection that has caught up has no lag.
             Lag = TimeSpan.FromTicks(waiting is null ? 0 : Math.Max(1, DateTime.UtcNow.Ticks - waiting.Stamp)),
-            Error = stored.Obstacle ?? stuck.Error ?? notes.Refusal(stored.Revision),
-            FailedOffset = stored.Obstacle is null ? stuck.Event?.Offset : null,
+            Error = stored.Obstacle ?? stuck?.Error ?? notes.Refusal(stored.Revision),
+            FailedOffset = stored.Obstacle is null ? stuck?.Event?.Offset : null,
             Warning = notes.Warning(),
+            RebuiltPercent = stored.Row.Next is not null ? percent : stored.Row.IsCopying ? 100 : null,
         };
     }
+
+    /// <summary>The errors that hold up the slices, and then those that hold up a rebuild.</summary>
+    public async Task<List<SliceStop>> StopsAsync(StoredProjection stored)
+    {
+        var notes = await new ProjectionNotes(this, stored).ListAsync().ConfigureAwait(false);
+        var (_, replayStops) = await ReplayAsync(stored, 0).ConfigureAwait(false);
+        return [.. notes.Stuck(await SlicesAsync(stored).ConfigureAwait(false)), .. replayStops];
+    }
+
+    public async Task<bool> HasLevelAsync() =>
+        await IStoreInternals.Of(Store.Store).GetLevelAsync(Store.Cancellation).ConfigureAwait(false)
+            >= FeatureLevels.ReadModels;
 
     /// <summary>The offsets of a gap that no slice may have noted yet: events have left the index before the projection
     /// got there, or a slice has passed over kept events.</summary>
@@ -101,6 +130,8 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         return !stored.Row.IsClearing && (slowest >= offset
             || await FirstAfterAsync(slowest, stored, journal).ConfigureAwait(false) is not { } next
             || next.LastOffset > offset)
+            && (await ReadGateAsync().ConfigureAwait(false) is not { } gate
+                || gate.Applied == gate.Writes || gate.Event.Offset > offset)
             && (await ReadAsync().ConfigureAwait(false))?.Revision == stored.Revision;
     }
 
@@ -130,13 +161,33 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     public async Task<SliceRow> ReadSliceAsync(int slice) =>
         SliceIn(await Store.GetAsync(Keys.Slice(slice)).ConfigureAwait(false));
 
+    /// <returns>Null if the gate is open.</returns>
+    public async Task<GateRow?> ReadGateAsync() => GateIn(await Store.GetAsync(Keys.Gate).ConfigureAwait(false));
+
+    /// <exception cref="JobTakenOverException">The projection's row has changed.</exception>
+    public async Task CheckUnchangedAsync(StoredProjection read)
+    {
+        // A restore can bring another row with the same revision, which the comparisons of the commits would miss.
+        var now = await ReadAsync().ConfigureAwait(false);
+        _ = (Keys.IsOfRebuild ? now?.Next : now) == read ? 0 : throw new JobTakenOverException();
+    }
+
+    /// <summary>Runs a transaction that commits only while the projection's row stays.</summary>
+    /// <inheritdoc cref="CheckUnchangedAsync" path="/exception"/>
+    public Task TransactAsync(StoredProjection read, Func<KvTransaction, Task> body) => Store.Store.TransactAsync(
+        async transaction => await (
+            (await transaction.ReadAsync(Keys.Control).ConfigureAwait(false))?.Revision == read.Revision
+                ? body(transaction)
+                : throw new JobTakenOverException()).ConfigureAwait(false),
+        Store.Cancellation);
+
     /// <summary>Stores a new projection, unless another member has done so.</summary>
     public async Task CreateAsync(ProjectionRow row, JournalKeys journal)
     {
         var notes = await ProjectionNotes.AtBeginningAsync(this, journal, row.StartOffset).ConfigureAwait(false);
         var listed = new Put(Keys.Listed, Encoding.UTF8.GetBytes(Keys.Name));
         row.IsPaused = row.FoundKeys = row.ReadModelPrefix.Length > 0
-            && await ReadModelOf(row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false);
+            && await HasKeysAsync(ReadModelOf(row)).ConfigureAwait(false);
         await Store.CommitAsync(
             [StoreCalls.Unchanged(Keys.Control, null)], [.. PutsOf(ProjectionChanges.Beginning(row)), listed, .. notes])
             .ConfigureAwait(false);
@@ -153,24 +204,35 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         StoredProjection read, Func<ProjectionState, ProjectionState> change, params KvRequest[] also)
     {
         var found = await FindSlicesAsync(read).ConfigureAwait(false);
-        var next = change(new(read.Row, Array.ConvertAll(found, SliceIn)));
-        var surplus = Enumerable.Range(0, found.Length).Skip(next.Slices.Length).Select(Keys.Slice);
-        var isDone = await Store.CommitAsync(
-            [Unchanged(read), .. found.Select((one, slice) => StoreCalls.Unchanged(Keys.Slice(slice), one?.Revision))],
-            [.. PutsOf(next), .. surplus.Select(key => new Delete(key)), .. also]).ConfigureAwait(false);
+        var isDone = await TryChangeAsync(read, found, change, [], also).ConfigureAwait(false);
 
         // Busy slices would win every time, so they are made to stop for a moment.
         _ = isDone || await ReplaceAsync(read, read.Row).ConfigureAwait(false);
         return isDone;
     }
 
+    /// <inheritdoc cref="ChangeAsync"/>
+    /// <param name="found">The slices as they were read.</param>
+    public Task<bool> TryChangeAsync(
+        StoredProjection read, Found?[] found, Func<ProjectionState, ProjectionState> change,
+        IEnumerable<Compare> comparisons, IEnumerable<KvRequest> also)
+    {
+        var next = change(new(read.Row, Array.ConvertAll(found, SliceIn)));
+        var surplus = Enumerable.Range(0, found.Length).Skip(next.Slices.Length).Select(Keys.Slice);
+        var slices = found.Select((one, slice) => StoreCalls.Unchanged(Keys.Slice(slice), one?.Revision));
+        return Store.CommitAsync(
+            [Unchanged(read), .. slices, .. comparisons],
+            [.. PutsOf(next), .. surplus.Select(key => new Delete(key)), .. also]);
+    }
+
     /// <summary>Deletes everything but the read model. The row goes last, so that a second call can finish.</summary>
     /// <param name="read">It must be paused.</param>
     public async Task<bool> DeleteAsync(StoredProjection read)
     {
-        var slices = Enumerable.Range(0, KvProjection.SlicesMax).Select(Keys.Slice);
-        Key[] keys = [Keys.Control, Keys.Listed, .. slices, .. ProjectionNotes.AllKeys(Keys)];
-        return await DeleteAllAsync(read, KeysIn(Keys.Skips.All)).ConfigureAwait(false)
+        var slices = Enumerable.Range(0, KvProjection.SlicesMax)
+            .SelectMany(one => (Key[])[Keys.Slice(one), Keys.Signal(one)]);
+        Key[] keys = [Keys.Control, Keys.Listed, Keys.Gate, .. slices, .. ProjectionNotes.AllKeys(Keys)];
+        return await DeleteAllAsync(read, [Keys.Skips.All, Keys.Plans]).ConfigureAwait(false)
             && await Store.CommitAsync([Unchanged(read)], keys.Select(key => new Delete(key))).ConfigureAwait(false);
     }
 
@@ -194,7 +256,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <returns>False if the projection's row has changed meanwhile.</returns>
     public async Task<bool> ClearAsync(StoredProjection read)
     {
-        while (await ReadModelOf(read.Row).AnyAsync(rows => !rows.IsEmpty).ConfigureAwait(false))
+        while (await HasKeysAsync(ReadModelOf(read.Row)).ConfigureAwait(false))
         {
             if (!await DeleteAllAsync(read, ReadModelOf(read.Row)).ConfigureAwait(false))
             {
@@ -225,20 +287,42 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
 
     public Compare Unchanged(StoredProjection read) => StoreCalls.Unchanged(Keys.Control, read.Revision);
 
-    private Task<Found?[]> FindSlicesAsync(StoredProjection stored) =>
+    public Task<Found?[]> FindSlicesAsync(StoredProjection stored) =>
         Store.GetManyAsync([.. Enumerable.Range(0, stored.Row.Slices).Select(Keys.Slice)]);
 
-    private IEnumerable<Put> PutsOf(ProjectionState state) => state.Slices
-        .Select((row, slice) => new Put(Keys.Slice(slice), row.ToByteArray()))
-        .Append(new Put(Keys.Control, state.Row.ToByteArray()));
+    public IEnumerable<Put> PutsOf(SliceRow[] slices) =>
+        slices.Select((row, slice) => new Put(Keys.Slice(slice), row.ToByteArray()));
 
-    private IAsyncEnumerable<ImmutableArray<ScannedRow>> ReadModelOf(ProjectionRow row) =>
-        KeysIn(KeyRange.Prefix(row.ReadModelPrefix)).Concat(KeysIn(CollectionKeys.ContentsUnder(row.ReadModelPrefix)));
-
-    private IAsyncEnumerable<ImmutableArray<ScannedRow>> KeysIn(KeyRange range) =>
-        Store.PagesAsync(new Scan(range) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce });
-
-    private ValueTask<bool> DeleteAllAsync(StoredProjection read, IAsyncEnumerable<ImmutableArray<ScannedRow>> pages) =>
-        pages.AllAsync(async (rows, _) =>
+    /// <returns>False if the projection's row has changed meanwhile.</returns>
+    public ValueTask<bool> DeleteAllAsync(StoredProjection read, KeyRange[] ranges) => KeysIn(ranges).AllAsync(
+        async (rows, _) =>
             await Store.CommitAsync([Unchanged(read)], rows.Select(row => new Delete(row.Key))).ConfigureAwait(false));
+
+    private static KeyRange[] ReadModelOf(ProjectionRow row) =>
+        [KeyRange.Prefix(row.ReadModelPrefix), CollectionKeys.ContentsUnder(row.ReadModelPrefix)];
+
+    private IEnumerable<Put> PutsOf(ProjectionState state) =>
+        PutsOf(state.Slices).Append(new Put(Keys.Control, state.Row.ToByteArray()));
+
+    private ValueTask<bool> HasKeysAsync(KeyRange[] ranges) => KeysIn(ranges).AnyAsync();
+
+    private IAsyncEnumerable<ImmutableArray<ScannedRow>> KeysIn(KeyRange[] ranges) => ranges.ToAsyncEnumerable()
+        .SelectMany(range => Store.PagesAsync(new Scan(range) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce }))
+        .Where(rows => !rows.IsEmpty);
+
+    /// <param name="end">The offset that the usual slices have reached.</param>
+    /// <returns>How many of those events a rebuild has replayed, from 0 to 99, and what holds it up.</returns>
+    private async Task<(int Percent, List<SliceStop> Stops)> ReplayAsync(StoredProjection stored, long end)
+    {
+        if (stored.Next is not { } next)
+        {
+            return (0, []);
+        }
+
+        var slices = await OfRebuild.SlicesAsync(next).ConfigureAwait(false);
+        var notes = await new ProjectionNotes(OfRebuild, next).ListAsync().ConfigureAwait(false);
+        var start = next.Row.StartOffset;
+        var share = (slices.Average(slice => slice.Offset) - start) / Math.Max(1, end - start);
+        return ((int)Math.Clamp(100 * share, 0, 99), [.. notes.Stuck(slices)]);
+    }
 }

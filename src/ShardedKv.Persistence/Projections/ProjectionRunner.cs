@@ -60,23 +60,30 @@ internal sealed class ProjectionRunner(
         // This happens even during a pause, so that a row without ReadsKeptEvents is not later taken for a gap.
         await Task.WhenAll(Enumerable.Range(0, stored.Row.Slices)
             .Select(slice => new ProjectionNotes(rows, stored).AdoptAsync(slice, journal.Keys))).ConfigureAwait(false);
-        var refusal = _own.ObstacleIn(stored.Row);
+        var (row, misfit) = (stored.Row, _own.ObstacleIn(stored.Row));
+        var refusal = _own.Replays(row) ? null : misfit;
         if ((refusal ?? stored.Obstacle) is { } obstacle)
         {
             log.Error("The projection '{0}' does not run here. {1}", _own.Name, obstacle);
         }
 
-        var isInCharge = refusal is null && stored.Row.Version == _own.Version;
-        if (isInCharge && await TrySetSlicesAsync(rows, stored).ConfigureAwait(false))
+        var isInCharge = misfit is null && row.Version == _own.Version;
+        if (await TryPauseBesideRivalAsync(rows, stored).ConfigureAwait(false)
+            || (isInCharge && row.Next is null && await TrySetSlicesAsync(rows, stored).ConfigureAwait(false)))
         {
             return;
         }
 
-        var slices = !isInCharge || stored.Row.IsPaused ? 0 : stored.Row.IsClearing ? 1 : stored.Row.Slices;
-        var running = refusal is not null
-            ? _loop.RepeatAsync(_ => RefuseAsync(new(rows, stored), refusal), end.Token)
-            : Task.WhenAll(Enumerable.Range(0, slices).Select(slice => Task.Run(
-                () => _loop.RepeatAsync(progress => RunSliceAsync(slice, progress), end.Token), CancellationToken.None)));
+        List<Func<Action, Task>> jobs = refusal is null ? [] : [_ => RefuseAsync(new(rows, stored), refusal)];
+        if (!row.IsPaused)
+        {
+            jobs.AddRange(isInCharge && !row.IsSwitching ? SliceJobs(_keys, stored) : []);
+            jobs.AddRange(stored.Next is { } next && _own.Replays(row) ? SliceJobs(_keys.OfRebuild, next) : []);
+            jobs.AddRange(RebuildRunner.HasWork(row) ? [_ => RebuildAsync()] : []);
+        }
+
+        var running = Task.WhenAll(
+            jobs.Select(job => Task.Run(() => _loop.RepeatAsync(job, end.Token), CancellationToken.None)));
         try
         {
             await rows.WaitForChangeAsync(stored).ConfigureAwait(false);
@@ -87,12 +94,40 @@ internal sealed class ProjectionRunner(
             await running.ConfigureAwait(false);
         }
 
-        Task RunSliceAsync(int slice, Action progress) => JobLoop.HoldAsync(
+        IEnumerable<Func<Action, Task>> SliceJobs(ProjectionKeys keys, StoredProjection definition) => Enumerable
+            .Range(0, definition.Row.IsClearing ? 1 : definition.Row.Slices)
+            .Select(Func<Action, Task> (slice) => progress => JobLoop.HoldAsync(
+                open.Store.Store,
+                keys.Lock(slice, _own.Version),
+                held => new SliceRunner(
+                    new(_own, RowsOf(open, held) with { Keys = keys }, definition, slice, envelopesOf), journal.Keys, log)
+                    .RunAsync(open.Interest, progress),
+                end.Token));
+
+        Task RebuildAsync() => JobLoop.HoldAsync(
             open.Store.Store,
-            _keys.Lock(slice, _own.Version),
-            held => new SliceRunner(new(_own, RowsOf(open, held), stored, slice, envelopesOf), journal.Keys, log)
-                .RunAsync(open.Interest, progress),
+            _keys.RebuildLock,
+            held => new RebuildRunner(RowsOf(open, held), stored, journal.Keys).RunAsync(open.Interest),
             end.Token);
+    }
+
+    /// <summary>A projection is stored before it looks for rivals. So of two that begin at once, at least one finds the
+    /// other.</summary>
+    /// <returns>Whether the projection's row has changed.</returns>
+    private static async Task<bool> TryPauseBesideRivalAsync(ProjectionRows rows, StoredProjection stored)
+    {
+        var row = stored.Row;
+        if (row.Rival.Length > 0 || row.Rebuilds > 0 || row.ReadModelPrefix.Length == 0
+            || Array.Exists(await rows.SlicesAsync(stored).ConfigureAwait(false), one => one.Offset > row.StartOffset)
+            || await PrefixRivals.FindAsync(rows.Store, rows.Keys, row.ReadModelPrefix).ConfigureAwait(false)
+                is not { } rival)
+        {
+            return false;
+        }
+
+        await rows.ReplaceAsync(stored, new(row) { IsPaused = true, FoundKeys = true, Rival = rival })
+            .ConfigureAwait(false);
+        return true;
     }
 
     private static async Task RefuseAsync(ProjectionNotes notes, string refusal)

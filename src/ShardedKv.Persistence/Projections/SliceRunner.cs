@@ -1,5 +1,7 @@
 using Akka.Event;
 using Akka.Persistence.Query;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
@@ -19,6 +21,15 @@ internal sealed record HeldSlice(
 
     public CancellationToken Stop => Rows.Store.Cancellation;
 
+    /// <summary>Null if the handler works on the model that readers see.</summary>
+    public HiddenModel? Hidden { get; } =
+        Rows.Keys.IsOfRebuild || Stored.Row.IsCopying ? Rows.Keys.HiddenModel(Stored.Row.ReadModelPrefix) : null;
+
+    /// <summary>The plain key or the collection's name, as the handler knows it.</summary>
+    /// <returns>Null for the rows of reminders and projections.</returns>
+    public string? NameInModel(Key key) => (Hidden?.Reveal(key) ?? key) is var seen
+        && PersistenceKeys.IsProtected(seen.Span) ? CollectionKeys.NameInContent(seen) : TextKeys.TextOf(seen);
+
     /// <summary>Whether the event of an ID at an offset is this slice's, and has not been handled by an earlier one.
     /// </summary>
     public bool Wants(string id, long offset) => ProjectionKeys.SliceOf(id, Stored.Row.Slices) == Number
@@ -33,14 +44,14 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
     /// <summary>With so many characters, the rows of all slices still fit into one transaction and one reply.</summary>
     private const int DetailsLengthMax = 8_000;
 
+    private static readonly TimeSpan ReplayInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly ProjectionRows _rows = slice.Rows;
 
     public async Task RunAsync(IndexInterest interest, Action progress)
     {
-        // A restore can bring another row with the same revision, which the comparisons of the commits would miss.
-        var stored = await _rows.ReadAsync().ConfigureAwait(false) == slice.Stored
-            ? slice.Stored
-            : throw new JobTakenOverException();
+        var stored = slice.Stored;
+        await _rows.CheckUnchangedAsync(stored).ConfigureAwait(false);
         await slice.Notes.AdoptAsync(slice.Number, journal).ConfigureAwait(false);
         var start = await _rows.ReadSliceAsync(slice.Number).ConfigureAwait(false);
         var skips = await new SkippedEvents(_rows).ListAsync(start.Offset)
@@ -50,7 +61,8 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
             .ConfigureAwait(false);
         var watch = new HangWatch(slice, log);
         await using var watching = watch.ConfigureAwait(false);
-        var writer = new SliceWriter(slice, skips, watch) { Offset = start.Offset };
+        var commits = new SliceCommits(slice) { Offset = start.Offset };
+        var writer = new SliceWriter(slice, commits, skips, watch);
         try
         {
             if (stored.Row.IsClearing)
@@ -61,10 +73,9 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
                 await Task.Delay(Timeout.Infinite, slice.Stop).ConfigureAwait(false);
             }
 
+            await new LargeEvents(slice).SettleAsync().ConfigureAwait(false);
             await CheckStartAsync(start).ConfigureAwait(false);
-            var pages = new QueryReader(_rows.Store, journal, interest, isLive: true)
-                .SliceAfterAsync(IndexList.Of(journal, stored.Tag), start.Offset, slice.Wants);
-            await foreach (var (events, upTo, gap) in pages.ConfigureAwait(false))
+            await foreach (var (events, upTo, gap) in PagesAsync(start.Offset, interest).ConfigureAwait(false))
             {
                 // The gap is recorded first, because nothing shows it once the offset has passed it.
                 if (gap is var (first, last))
@@ -72,7 +83,7 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
                     await WarnAsync(NoteKind.Gap, first, last).ConfigureAwait(false);
                 }
 
-                if (upTo > writer.Offset)
+                if (upTo > commits.Offset)
                 {
                     await writer.HandleAsync(events, upTo).ConfigureAwait(false);
                     progress();
@@ -83,11 +94,34 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
         {
             var error = failure.Message[..Math.Min(failure.Message.Length, ErrorLengthMax)];
             var details = $"{error}\n\n{failure.InnerException ?? failure}";
-            var stuck = new SliceRow { Offset = writer.Offset, Error = error, Failed = writer.Failed };
+            var failed = (failure as RefusedPlanException)?.Event ?? writer.Failed;
+            var stuck = new SliceRow { Offset = commits.Offset, Error = error, Failed = failed };
             stuck.Details = details[..Math.Min(details.Length, DetailsLengthMax)];
             stuck.DetailedError = error;
             await _rows.NoteErrorAsync(stored, slice.Number, stuck).ConfigureAwait(false);
             throw;
+        }
+    }
+
+    /// <summary>The slice of a rebuild goes only as far as the usual slice of the same number has got.</summary>
+    private async IAsyncEnumerable<SlicePage> PagesAsync(long after, IndexInterest interest)
+    {
+        var reader = new QueryReader(_rows.Store, journal, interest, isLive: !_rows.Keys.IsOfRebuild);
+        var usual = _rows with { Keys = new(_rows.Keys.Journal, _rows.Keys.Name) };
+        for (; ; await Task.Delay(ReplayInterval, slice.Stop).ConfigureAwait(false))
+        {
+            var end = _rows.Keys.IsOfRebuild
+                ? (await usual.ReadSliceAsync(slice.Number).ConfigureAwait(false)).Offset
+                : long.MaxValue;
+            var pages = end > after
+                ? reader.SliceAsync(IndexList.Of(journal, slice.Stored.Tag), after, end, slice.Wants)
+                : AsyncEnumerable.Empty<SlicePage>();
+            await foreach (var page in pages.ConfigureAwait(false))
+            {
+                yield return page;
+            }
+
+            after = Math.Max(after, end);
         }
     }
 

@@ -1,8 +1,7 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Persistence.Query;
 using Google.Protobuf;
-using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
@@ -10,29 +9,18 @@ using ShardedKv.Persistence.Queries;
 
 namespace ShardedKv.Persistence.Projections;
 
-/// <summary>Gives the events of one slice to the handler, and commits their offset.</summary>
+/// <summary>Gives the events of one slice to the handler, in batches that fit into a transaction.</summary>
 /// <param name="skips">By their offsets.</param>
-internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent> skips, HangWatch hangs)
+internal sealed class SliceWriter(
+    HeldSlice slice, SliceCommits commits, Dictionary<long, SkippedEvent> skips, HangWatch hangs)
 {
     /// <summary>A batch ends after this, so that a slow handler's progress is stored and little is repeated.</summary>
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromMilliseconds(250);
-
-    private readonly KvStore _store = slice.Projection.Serializer is { } serializer
-        ? slice.Rows.Store.Store.WithSerializer(serializer)
-        : KvStore.Of(slice.Rows.Store.Store);
 
     private readonly KvProjection _projection = slice.Projection;
     private readonly ProjectionKeys _keys = slice.Rows.Keys;
     private readonly CancellationToken _stop = slice.Stop;
     private int _batchEvents = slice.Projection.BatchSize;
-    private Key[] _lastRead = [];
-
-    /// <summary>The keys that both of the last two batches have read. The next one gets them with one request, instead
-    /// of waiting for one after the other.</summary>
-    private ImmutableArray<Key> _usualKeys = [];
-
-    /// <summary>The offset that is stored.</summary>
-    public required long Offset { get; set; }
 
     /// <summary>The event at which it has failed, if it has.</summary>
     public EventName? Failed { get; private set; }
@@ -41,14 +29,15 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
     /// <exception cref="KvPersistenceException">An event cannot be handled. Those before it are committed.</exception>
     public async Task HandleAsync(List<IndexedEvent> events, long upTo)
     {
-        for (var done = 0; Offset < upTo;)
+        for (var (done, most) = (0, int.MaxValue); commits.Offset < upTo;)
         {
             // An event that is tried again has a batch of its own, so that it fails or hangs only once.
-            var count = Math.Min(_batchEvents, events.Count - done);
+            var count = Math.Min(Math.Min(_batchEvents, most), events.Count - done);
             var retried = skips.Count == 0 ? -1 : events.FindIndex(done, count, IsTriedAgain);
             var part = events.GetRange(done, retried < 0 ? count : Math.Max(1, retried - done));
             var batch = new EventBatch(part, done + part.Count == events.Count ? upTo : part[^1].Offset);
             done += await (_projection.Handler is null ? DeliverAsync(batch) : ApplyAsync(batch)).ConfigureAwait(false);
+            most = batch is { IsInHandler: true, Handled: > 0 } ? batch.Handled : int.MaxValue;
         }
     }
 
@@ -65,33 +54,87 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
 
         Failed = HangWatch.NameOf(failed);
         throw new KvPersistenceException(
-            $"{HangWatch.Describe(failed)} has failed with {cause.GetType().Name}: {cause.Message}", cause);
+            $"{HangWatch.Describe(Failed)} has failed with {cause.GetType().Name}: {cause.Message}", cause);
     }
 
-    /// <summary>A batch that fails is halved. That finds the event at fault, and also a size at which the handler's
-    /// writes fit into a transaction.</summary>
+    /// <summary>If the handler fails, the events before the failing one are a batch of their own. If the commit fails,
+    /// the batch is halved, which finds the event at fault.</summary>
     /// <returns>How many events are done.</returns>
     private async Task<int> ApplyAsync(EventBatch batch)
     {
         try
         {
-            await CommitAsync(batch, transaction => RunAsync(batch, transaction))
-                .ConfigureAwait(false);
+            await CommitAsync(batch).ConfigureAwait(false);
             _batchEvents = Math.Min(_projection.BatchSize, _batchEvents + (_batchEvents / 16) + 1);
             return batch.Handled;
         }
-        catch (Exception failure)
-            when (batch.Events.Count > 0 && !_stop.IsCancellationRequested && !JobLoop.IsInterruption(failure))
+        catch (Exception failure) when (batch.Events.Count > 0 && IsOfEvents(failure))
         {
-            var tried = Math.Min(batch.Events.Count, batch.Handled + 1);
-            if (tried == 1)
+            if (batch.Tried == 1)
             {
                 Fail(batch.Events[0], failure);
             }
+            else if (!batch.IsInHandler)
+            {
+                _batchEvents = batch.Tried / 2;
+            }
 
-            _batchEvents = Math.Max(1, tried / 2);
             return 0;
         }
+    }
+
+    private bool IsOfEvents(Exception failure) =>
+        !_stop.IsCancellationRequested && !JobLoop.IsInterruption(failure) && failure is not RefusedPlanException;
+
+    private async Task CommitAsync(EventBatch batch)
+    {
+        try
+        {
+            await commits.CommitAsync(transaction => RunInAsync(batch, transaction)).ConfigureAwait(false);
+            return;
+        }
+        catch (Exception failure) when (batch.Tried == 1
+            && failure.GetBaseException() is KvRejectedException { Reason: RejectReason.BatchBounds })
+        {
+            _ = commits.TakesLargeEvents ? 0 : throw new KvPersistenceException(
+                $"{failure.Message}. A larger event needs a ReadModelPrefix, and a cluster at feature level "
+                + $"{FeatureLevels.ReadModels}.",
+                failure);
+        }
+
+        var alone = batch with { Events = batch.Events[..1], End = batch.OffsetAfter(1) };
+        try
+        {
+            await commits.CommitLargeAsync(
+                HangWatch.NameOf(batch.Events[0]), transaction => RunInAsync(alone, transaction)).ConfigureAwait(false);
+            (batch.Handled, batch.IsInHandler) = (1, false);
+        }
+        finally
+        {
+            // After a failure this opens the gate, so that the other slices go on.
+            await new LargeEvents(slice).SettleAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The offset that the transaction reaches.</returns>
+    private async Task<long> RunInAsync(EventBatch batch, KvTransaction transaction)
+    {
+        await RunAsync(batch, transaction).ConfigureAwait(false);
+        return await PassAsync(batch, transaction).ConfigureAwait(false);
+    }
+
+    /// <summary>Records that an event that was once skipped has been handled after all.</summary>
+    /// <returns>The offset that the transaction reaches.</returns>
+    private async Task<long> PassAsync(EventBatch batch, KvTransaction transaction)
+    {
+        if (batch is { Handled: 1, Events: [var only] } && IsTriedAgain(only)
+            && await transaction.GetAsync(_keys.Skips[only.Offset]).ConfigureAwait(false) is { } bytes)
+        {
+            var marked = new SkipRow(SkipRow.Parser.ParseFrom(bytes.Span)) { IsHandledByRebuild = true };
+            transaction.Write(_keys.Skips[only.Offset], _keys.IsOfRebuild ? marked.ToByteArray() : null);
+        }
+
+        return batch.OffsetAfter(batch.Handled);
     }
 
     /// <returns>How many events are done.</returns>
@@ -109,11 +152,12 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
 
         if (failure is null || batch.Handled > 0)
         {
-            await CommitAsync(batch, _ => Task.CompletedTask).ConfigureAwait(false);
+            await commits.CommitAsync(transaction => PassAsync(batch, transaction)).ConfigureAwait(false);
         }
 
         if (failure is not null)
         {
+            batch.IsInHandler = false;
             Fail(batch.Events[batch.Handled], failure);
         }
 
@@ -127,17 +171,23 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
         async () =>
         {
             KvTransaction.Ambient = transaction;
-            var began = Stopwatch.GetTimestamp();
-            for (batch.Handled = 0;
-                batch.Handled < batch.Events.Count
-                    && (batch.Handled == 0 || Stopwatch.GetElapsedTime(began) <= BatchTimeMax);
-                batch.Handled++)
+            var (began, largest) = (Stopwatch.GetTimestamp(), 0.0);
+            (batch.Handled, batch.IsInHandler) = (0, true);
+            for (var isFull = false; batch.Handled < batch.Events.Count && !isFull; batch.Handled++)
             {
+                var before = transaction?.Fullness ?? 0;
                 if (!skips.GetValueOrDefault(batch.Events[batch.Handled].Offset).IsLeftOut)
                 {
                     await HandleOneAsync(batch.Events[batch.Handled], transaction).ConfigureAwait(false);
                 }
+
+                // The next event is taken to be as large as the largest one so far.
+                var after = transaction?.Fullness ?? 0;
+                largest = Math.Max(largest, after - before);
+                isFull = after + largest > commits.FullnessMax || Stopwatch.GetElapsedTime(began) > BatchTimeMax;
             }
+
+            batch.IsInHandler = false;
         },
         _stop).WaitAsync(
             batch.Events is [var only] && IsTriedAgain(only) ? _projection.HangsAfter : Timeout.InfiniteTimeSpan,
@@ -198,60 +248,17 @@ internal sealed class SliceWriter(HeldSlice slice, Dictionary<long, SkippedEvent
         }
     }
 
-    private async Task CommitAsync(EventBatch batch, Func<KvTransaction, Task> body)
-    {
-        var isFirst = true;
-        await _store.TransactAsync(AttemptAsync, _stop).ConfigureAwait(false);
-        Offset = batch.Reached;
-
-        async Task AttemptAsync(KvTransaction transaction)
-        {
-            // After a conflict the keys are read singly, because only such reads take turns with other writers.
-            await transaction.ReadAheadAsync(isFirst ? _usualKeys : []).ConfigureAwait(false);
-            isFirst = false;
-            var key = _keys.Slice(slice.Number);
-            var read = await Task.WhenAll(transaction.ReadAsync(_keys.Control), transaction.ReadAsync(key))
-                .ConfigureAwait(false);
-            if (read[0]?.Revision != slice.Stored.Revision || ProjectionRows.SliceIn(read[1]).Offset != Offset)
-            {
-                throw new JobTakenOverException();
-            }
-
-            await body(transaction).ConfigureAwait(false);
-            CheckPrefix(transaction);
-            var row = new SliceRow { Offset = batch.Reached, Version = _projection.Version, ReadsKeptEvents = true };
-            transaction.Write(key, row.ToByteArray());
-            if (batch is { Handled: 1, Events: [var only] } && IsTriedAgain(only))
-            {
-                // An event that was once skipped has been handled after all.
-                transaction.Write(_keys.Skips[only.Offset], null);
-            }
-
-            Key[] compared = [.. transaction.Comparisons().Select(comparison => comparison.Key)];
-            (_usualKeys, _lastRead) = ([.. compared.Intersect(_lastRead)], compared);
-        }
-    }
-
-    private void CheckPrefix(KvTransaction transaction)
-    {
-        var outside = transaction.WrittenKeys()
-            .Select(key =>
-                PersistenceKeys.IsProtected(key.Span) ? CollectionKeys.NameInContent(key) : TextKeys.TextOf(key))
-            .FirstOrDefault(name =>
-                name?.StartsWith(_projection.ReadModelPrefix ?? "", StringComparison.Ordinal) == false);
-        if (outside is not null)
-        {
-            throw new InvalidOperationException(
-                $"The handler writes '{outside}', which does not begin with the ReadModelPrefix "
-                + $"'{_projection.ReadModelPrefix}', so a rebuild would not delete it.");
-        }
-    }
-
     /// <param name="End">The offset once all of its events are handled.</param>
     private sealed record EventBatch(List<IndexedEvent> Events, long End)
     {
         public int Handled { get; set; }
 
-        public long Reached => Handled == Events.Count ? End : Events[Handled - 1].Offset;
+        /// <summary>Whether the handler has not returned from the event after the handled ones.</summary>
+        public bool IsInHandler { get; set; }
+
+        /// <summary>How many of the events can be the cause of a failure.</summary>
+        public int Tried => Math.Min(Events.Count, IsInHandler || Handled == 0 ? Handled + 1 : Handled);
+
+        public long OffsetAfter(int handled) => handled == Events.Count ? End : Events[handled - 1].Offset;
     }
 }

@@ -9,7 +9,7 @@ namespace ShardedKv.Persistence.Projections;
 /// for a while, so a rollback needs no call, and a restart is no rollback.</remarks>
 internal sealed class VersionKeeper(StartedProjection started, ProjectionRows rows, ILoggingAdapter log)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly KvProjection _own = started.Definition;
 

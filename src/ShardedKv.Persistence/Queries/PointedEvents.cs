@@ -14,20 +14,41 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<l
 
     private const int BytesAtOnce = 2 << 20;
 
+    /// <summary>What a reader gets without a turn of the <see cref="ReadBudget"/>.</summary>
+    private const int FewRows = 100;
+
+    private const int FewBytes = 32 << 10;
+
     /// <summary>Yields the events in the order of the pointers, and leaves out those that have been deleted.</summary>
     /// <param name="tag">Only events with this tag are wanted; null for all.</param>
-    public async IAsyncEnumerable<List<IndexedEvent>> ReadAsync(List<RowPointer> pointers, string? tag)
+    public IAsyncEnumerable<List<IndexedEvent>> ReadAsync(List<RowPointer> pointers, string? tag) =>
+        PagesAsync(pointers, tag).Select(page => page.Events);
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public async IAsyncEnumerable<(List<IndexedEvent> Events, bool IsLast)> PagesAsync(
+        List<RowPointer> pointers, string? tag)
     {
         for (var first = 0; first < pointers.Count;)
         {
-            var (end, bytes) = (first, 0L);
-            while (end < pointers.Count && end - first < RowsAtOnce && bytes < BytesAtOnce)
+            var (end, isLarge) = (EndOf(first, FewRows, FewBytes), pointers[first].Bytes > FewBytes);
+            using var turn = end < pointers.Count || isLarge
+                ? await ReadBudget.Events.TakeAsync(waits: isLarge, store.Cancellation).ConfigureAwait(false)
+                : null;
+            end = turn is null ? end : EndOf(first, RowsAtOnce, BytesAtOnce);
+            yield return (await ReadSomeAsync(pointers[first..end], tag).ConfigureAwait(false), end == pointers.Count);
+            first = end;
+        }
+
+        // A page has at least one row, whatever its size.
+        int EndOf(int first, int rowsMax, int bytesMax)
+        {
+            var (end, bytes) = (first + 1, (long)pointers[first].Bytes);
+            while (end < pointers.Count && end - first < rowsMax && (bytes += pointers[end].Bytes) <= bytesMax)
             {
-                bytes += pointers[end++].Bytes;
+                end++;
             }
 
-            yield return await ReadSomeAsync(pointers[first..end], tag).ConfigureAwait(false);
-            first = end;
+            return end;
         }
     }
 

@@ -27,6 +27,9 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
 {
     private const int PagesAtOnce = 32;
 
+    /// <summary>What a reader gets without a turn of the <see cref="ReadBudget"/>.</summary>
+    private const int FewPages = 2;
+
     private readonly PointedEvents _events = new(store, keys);
 
     public async IAsyncEnumerable<List<RowPointer>> IdsAsync()
@@ -91,9 +94,12 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
 
     /// <summary>Yields the events of some persistence IDs, also the deleted ones that are kept. The pages' offsets also
     /// pass the events of other IDs, which are not read.</summary>
+    /// <param name="end">The last offset. Unless the reader is live, the index must have reached it.</param>
     /// <param name="isWanted">Whether the event of an ID at an offset is wanted.</param>
-    public async IAsyncEnumerable<SlicePage> SliceAfterAsync(
-        IndexList list, long after, Func<string, long, bool> isWanted)
+    /// <returns>A page's list is emptied when the next page is asked for, so that a waiting reader holds no events.
+    /// </returns>
+    public async IAsyncEnumerable<SlicePage> SliceAsync(
+        IndexList list, long after, long end, Func<string, long, bool> isWanted)
     {
         (long First, long Last)? gap = null;
         var reader = new PointedEvents(store, keys, Miss);
@@ -104,22 +110,32 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
         {
             // This is read after the pointers, so it covers every one that was removed before them.
             var removed = RemovedAsync();
-            var wanted = pointers.FindAll(pointer => isWanted(pointer.PersistenceId, pointer.LastOffset));
-            List<IndexedEvent> last = [];
-            await foreach (var events in reader.ReadAsync(wanted, list.Tag).ConfigureAwait(false))
+            var upTo = Math.Min(end, pointers is [.., var newest] ? newest.LastOffset : after);
+            pointers.RemoveAll(
+                one => one.LastOffset - one.Count >= end || !isWanted(one.PersistenceId, one.LastOffset));
+            await foreach (var (events, isLast) in reader.PagesAsync(pointers, list.Tag).ConfigureAwait(false))
             {
                 Miss(after, await removed.ConfigureAwait(false));
-                if (last.Count > 0)
+                events.RemoveAll(
+                    one => one.Offset <= after || one.Offset > end || !isWanted(one.PersistenceId, one.Offset));
+                if (events.Count > 0)
                 {
-                    yield return PageOf(last, last[^1].Offset);
+                    yield return PageOf(events, isLast ? upTo : events[^1].Offset);
+                    events.Clear();
                 }
-
-                last = events.FindAll(one => one.Offset > after && isWanted(one.PersistenceId, one.Offset));
             }
 
+            pointers.Clear();
             Miss(after, await removed.ConfigureAwait(false));
-            yield return PageOf(last, pointers is [.., var newest] ? newest.LastOffset : after);
+            yield return PageOf([], upTo);
+            if (upTo == end)
+            {
+                yield break;
+            }
         }
+
+        Miss(after, await RemovedAsync().ConfigureAwait(false));
+        yield return PageOf([], end);
 
         async Task<long> RemovedAsync() =>
             await store.GetNumberAsync(keys.Index.Removed(list.Pages)).ConfigureAwait(false) ?? 0;
@@ -175,14 +191,15 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
         var changed = new ChangeSignal(store, list.All, interest.Show);
         while (after < last)
         {
-            var scan = new Scan(list.Between(after + 1, last)) { Limit = PagesAtOnce };
-            await foreach (var pages in store.PagesAsync(scan).ConfigureAwait(false))
+            for (Scan? scan = new(list.Between(after + 1, last)); scan is not null;)
             {
-                if (pages is [.., var newest])
+                using var turn = await ReadBudget.Pointers.TakeAsync(waits: false, store.Cancellation)
+                    .ConfigureAwait(false);
+                (var pointers, after, scan) = await ReadPointersAsync(
+                    scan with { Limit = turn is null ? FewPages : PagesAtOnce }, after).ConfigureAwait(false);
+                if (pointers.Count > 0)
                 {
-                    yield return [.. pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers)
-                        .Where(pointer => pointer.LastOffset > after)];
-                    after = NumberedKeys.NumberOf(newest.Key);
+                    yield return pointers;
                 }
             }
 
@@ -193,5 +210,18 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
 
             await changed.WaitAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <returns>The pointers, the number of the last page that was read, and the scan of the following pages.</returns>
+    private async Task<(List<RowPointer> Pointers, long After, Scan? Next)> ReadPointersAsync(Scan scan, long after)
+    {
+        var read = await store.ExpectAsync<Scanned>(scan).ConfigureAwait(false);
+        var pointers = read.Rows.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers);
+
+        // The key is copied, because a slice would keep the whole reply in memory.
+        return (
+            [.. pointers.Where(pointer => pointer.LastOffset > after)],
+            read.Rows is [.., var newest] ? NumberedKeys.NumberOf(newest.Key) : after,
+            read.Next is { } next ? scan with { After = Key.Of(next.Span.ToArray()) } : null);
     }
 }

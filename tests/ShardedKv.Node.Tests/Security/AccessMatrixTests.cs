@@ -39,7 +39,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("read+write backup+read+write", "eraseEntity dropCollection dropIndex migrateCollection putValue deleteValue"),
         ("read+write backup+read+write",
             "pauseProjection resumeProjection skipEvent rebuildProjection deleteProjection"),
-        ("read+write backup+read+write", "dismissWarning retryReminders runReminder cancelReminder"),
+        ("read+write backup+read+write", "cancelRebuild dismissWarning retryReminders runReminder cancelReminder"),
         ("read+write backup+read+write", "pauseReminders resumeReminders"),
         ("backup+read+write", "restoreEntity restoreCollection"),
         ("lock", "listLocks"),

@@ -9,9 +9,15 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStor
 {
     private readonly Random _random = new(seed);
     private volatile bool _hasCrashed;
+    private int _transactionsLeft = int.MaxValue;
+
+    public bool HasCrashed => _hasCrashed;
 
     /// <summary>Nothing reaches the store after this, not even the release of a lock.</summary>
     public void Crash() => _hasCrashed = true;
+
+    /// <summary>It crashes instead of sending the transaction after so many.</summary>
+    public void CrashAfter(int transactions) => Volatile.Write(ref _transactionsLeft, transactions);
 
     public Task<TimeBounds?> GetTimeAsync() => ((IStoreInternals)store).GetTimeAsync();
 
@@ -24,7 +30,13 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStor
             draw = _random.Next(100);
         }
 
-        await Task.Delay(draw < 10 ? draw : 0, cancellation);
+        // The thousands of reads of a large event would take too long otherwise.
+        await Task.Delay(draw < 10 && !(request is Get && ModelShop.IsCounter(request.Key)) ? draw : 0, cancellation);
+        if (request is Transaction && Interlocked.Decrement(ref _transactionsLeft) < 0)
+        {
+            Crash();
+        }
+
         if (_hasCrashed || draw == 10)
         {
             return new Unavailable("the link is down");

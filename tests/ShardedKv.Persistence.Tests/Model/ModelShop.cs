@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Persistence.Query;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Tests.Model;
 
@@ -13,7 +14,13 @@ internal enum Happening
 
     /// <summary>All of the customer's orders are marked. The handler finds them by an index.</summary>
     Blocked,
+
+    /// <summary>All counters rise, which does not fit into a transaction.</summary>
+    Large,
 }
+
+/// <param name="Turn">How many events there had been with the customer's last one. A rebuild gives other turns.</param>
+internal sealed record ModelCustomer(int Turn);
 
 /// <param name="BlockedBy">The number of the last event that has marked it, or 0.</param>
 internal sealed record ModelOrder(string Customer, long Number, long BlockedBy);
@@ -32,6 +39,15 @@ internal static class ModelShop
 
     public static readonly KvCollection<ModelOrder> Orders = new("log/orders", ByCustomer, ByBlock);
 
+    public static readonly KvIndex<ModelCustomer, int> ByTurn = new("turn", one => one.Turn) { IsUnique = true };
+
+    public static readonly KvCollection<ModelCustomer> Customers = new("log/customers", ByTurn);
+
+    /// <summary>All slices share them. Every event raises the first one, and a large event all.</summary>
+    public static readonly string[] Counters = [.. Enumerable.Range(0, 520).Select(one => $"log/counter/{one:D3}")];
+
+    public static bool IsCounter(Key key) => key.Span.IndexOf("log/counter/"u8) >= 0;
+
     public static string NameOf(string customer, long number) => $"{customer}/{number:D4}";
 
     public static long[] NumbersIn(string? log) => Array.ConvertAll(
@@ -42,7 +58,14 @@ internal static class ModelShop
     {
         var (customer, number) = (envelope.PersistenceId, envelope.SequenceNr);
         await ProjectionSpec.AppendAsync(envelope, transaction);
-        switch (Enum.Parse<Happening>((string)envelope.Event))
+        var happening = Enum.Parse<Happening>((string)envelope.Event);
+        foreach (var counter in Counters.Take(happening == Happening.Large ? Counters.Length : 1))
+        {
+            transaction.Put(counter, await transaction.GetAsync<int>(counter) + 1);
+        }
+
+        await Customers.PutAsync(transaction, customer, new(await transaction.GetAsync<int>(Counters[0])));
+        switch (happening)
         {
             case Happening.Placed:
                 await Orders.PutAsync(transaction, NameOf(customer, number), new(customer, number, 0));
@@ -51,7 +74,7 @@ internal static class ModelShop
             case Happening.Paid:
                 await reminders.CancelInAsync(transaction, NameOf(customer, number - 1));
                 break;
-            default:
+            case Happening.Blocked:
                 await foreach (var found in Orders.FindAsync(transaction, ByCustomer.Is(customer)))
                 {
                     await Orders.PutAsync(transaction, found.Key, found.Value with { BlockedBy = number });

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Persistence.Journal;
@@ -20,6 +21,9 @@ public sealed class ProjectionModelTests : DoubleSpec
     private const int Steps = 120;
     private const string Name = ModelShop.Projection;
 
+    /// <summary>No event makes this key, so a rebuild deletes it.</summary>
+    private const string Junk = "log/junk";
+
     private readonly SetClock _clock = new(new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private readonly Dictionary<string, List<Happening>> _events = [];
     private readonly List<(ActorSystem System, FaultyLink Link, int Version)> _members = [];
@@ -36,6 +40,10 @@ public sealed class ProjectionModelTests : DoubleSpec
 
     private readonly ConcurrentDictionary<string, string> _delivered = [];
     private readonly Dictionary<string, string> _occurrences = [];
+
+    /// <summary>For each customer, an event whose wait has ended. Readers must see it from then on.</summary>
+    private readonly ConcurrentDictionary<string, int> _awaited = [];
+
     private Random _random = null!;
     private KvTestRegion _store = null!;
     private ActorSystem _writer = null!;
@@ -60,18 +68,26 @@ public sealed class ProjectionModelTests : DoubleSpec
             context.Sender.Tell("done");
         })));
         await StartMemberAsync(version: 1);
+        using var end = new CancellationTokenSource();
+        var reading = Task.Run(() => ReadAsync(end.Token));
         try
         {
-            for (var step = 0; step < Steps; step++)
+            for (var step = 0; step < Steps && !reading.IsCompleted; step++)
             {
                 await StepAsync();
             }
 
             await FireAsync();
+            await end.CancelAsync();
+            await reading;
         }
         catch (Exception failure)
         {
             throw new InvalidOperationException($"The steps were: {string.Join(", ", _story)}.", failure);
+        }
+        finally
+        {
+            await end.CancelAsync();
         }
     }
 
@@ -83,10 +99,13 @@ public sealed class ProjectionModelTests : DoubleSpec
         var customer = Customers.ElementAtOrDefault(_random.Next(5)) ?? $"c{_events.Count}";
         var (step, run) = (_random.Next(100), _events.ContainsKey(customer)) switch
         {
-            ( < 55, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
-            ( < 72, _) => ($"delete {customer}", () => DeleteAsync(customer)),
-            ( < 73, _) => ($"erase {customer}", () => EraseAsync(customer)),
-            ( < 78, _) => ("rebuild", RebuildAsync),
+            ( < 44, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
+            ( < 47, _) => ($"large {customer}", () => MaybeCrashAfterAsync(WriteAsync(customer, isLarge: true), 8)),
+            ( < 58, _) => ($"wait {customer}", () => WaitAsync(customer)),
+            ( < 70, _) => ($"delete {customer}", () => DeleteAsync(customer)),
+            ( < 71, _) => ($"erase {customer}", () => EraseAsync(customer)),
+            ( < 77, _) => ("rebuild", () => MaybeCrashAfterAsync(RebuildAsync(), 40)),
+            ( < 79, _) => ("cancel", CancelAsync),
             ( < 81, _) => ("pause", () => Projections.PauseAsync(Name)),
             ( < 84, _) => ("build", BuildIndexAsync),
             ( < 89, _) => ("release", () => StartMemberAsync(_random.Next(3))),
@@ -131,9 +150,31 @@ public sealed class ProjectionModelTests : DoubleSpec
         }
     }
 
-    private async Task CrashAsync()
+    /// <summary>In half of the cases, the first member that makes a random number of further transactions crashes.
+    /// </summary>
+    private async Task MaybeCrashAfterAsync(Task change, int transactionsMax)
     {
-        var crashed = _members[_random.Next(_members.Count)];
+        await change;
+        if (_random.Next(-transactionsMax, transactionsMax) is >= 0 and var transactions)
+        {
+            _members.ForEach(member => member.Link.CrashAfter(transactions));
+            for (var looks = 0; looks < 50 && !_members.Exists(member => member.Link.HasCrashed); looks++)
+            {
+                await Task.Delay(20);
+            }
+
+            _members.ForEach(member => member.Link.CrashAfter(int.MaxValue));
+            foreach (var member in _members.FindAll(member => member.Link.HasCrashed))
+            {
+                await CrashAsync(member);
+            }
+        }
+    }
+
+    private Task CrashAsync() => CrashAsync(_members[_random.Next(_members.Count)]);
+
+    private async Task CrashAsync((ActorSystem System, FaultyLink Link, int Version) crashed)
+    {
         crashed.Link.Crash();
         _members.Remove(crashed);
         _ = crashed.System.Terminate();
@@ -141,12 +182,12 @@ public sealed class ProjectionModelTests : DoubleSpec
         await (_members.Count == 0 ? StartMemberAsync(crashed.Version) : Task.CompletedTask);
     }
 
-    private Task WriteAsync(string customer)
+    private Task WriteAsync(string customer, bool isLarge = false)
     {
         var (journal, written) = (new JournalDriver(_writer, customer), new List<Akka.Persistence.Persistent>());
         var events = _events.TryGetValue(customer, out var earlier) ? earlier : _events[customer] = [];
         Happening[] kinds = [Happening.Placed, Happening.Placed, Happening.Paid, Happening.Blocked];
-        foreach (var happening in _random.GetItems(kinds, _random.Next(1, 5)))
+        foreach (var happening in isLarge ? [Happening.Large] : _random.GetItems(kinds, _random.Next(1, 5)))
         {
             events.Add(happening);
             written.Add(journal.Event(events.Count, new Tagged(happening.ToString(), ["t"])));
@@ -160,20 +201,75 @@ public sealed class ProjectionModelTests : DoubleSpec
     private Task DeleteAsync(string customer)
     {
         _haveDeleted.Add(customer);
+        _ = _keepsForRebuilds || _awaited.TryRemove(customer, out _);
         return new JournalDriver(_writer, customer).Delete(Math.Max(1, _events[customer].Count - _random.Next(3)));
     }
 
     private Task EraseAsync(string customer)
     {
         _erased.Add(customer);
+        _awaited.TryRemove(customer, out _);
         _open.RemoveWhere(name => !IsKnown(name));
         return RunningAsync(ShardedKvPersistence.Get(_writer).ReadJournal.EraseAsync([customer]));
     }
 
-    private Task RebuildAsync()
+    private async Task RebuildAsync()
     {
         _mayLackEvents.UnionWith(_keepsForRebuilds ? [] : _haveDeleted);
-        return RunningAsync(Projections.RebuildAsync(Name));
+        await _store.PutAsync(Junk, 1);
+        await RunningAsync(Projections.RebuildAsync(Name));
+    }
+
+    private async Task CancelAsync()
+    {
+        var refusal = await Record.ExceptionAsync(() => RunningAsync(Projections.CancelRebuildAsync(Name)));
+        Assert.True(refusal is null or InvalidOperationException, $"{refusal}");
+    }
+
+    private async Task WaitAsync(string customer)
+    {
+        await RunningAsync(Projections.ResumeAsync(Name));
+        await RunningAsync(Projections.WaitForEventAsync(Name, customer, _events[customer].Count, Patience));
+        if (_keepsForRebuilds || !_haveDeleted.Contains(customer))
+        {
+            await ReadAsync(customer, _awaited[customer] = _events[customer].Count);
+        }
+    }
+
+    /// <summary>Reads all the time, beside rebuilds and large events.</summary>
+    private async Task ReadAsync(CancellationToken end)
+    {
+        for (; !end.IsCancellationRequested; await Task.Delay(2, CancellationToken.None))
+        {
+            foreach (var (customer, number) in _awaited)
+            {
+                await ReadAsync(customer, number);
+            }
+        }
+    }
+
+    private async Task ReadAsync(string customer, int awaited)
+    {
+        var handled = ModelShop.NumbersIn(await _store.GetAsync<string>($"log/{customer}"));
+        var isThere = handled.Contains(awaited) && await ModelShop.Customers.GetAsync(_store, customer) is not null;
+        Assert.True(isThere || !_awaited.ContainsKey(customer), $"A reader has missed event {awaited} of {customer}.");
+    }
+
+    /// <summary>The counters equal a recount, and each customer holds exactly its own unique field.</summary>
+    private async Task CheckSharedValuesAsync(List<Happening> handled)
+    {
+        var large = handled.Count(happening => happening == Happening.Large);
+        int[] counts = [handled.Count, .. Enumerable.Repeat(large, ModelShop.Counters.Length - 1)];
+        Assert.Equal(
+            counts.Where(count => count > 0),
+            await _store.ScanAsync<int>("log/counter/").Select(one => one.Value).ToListAsync());
+
+        var keys = ModelShop.Customers.In(_store).Keys;
+        var owners = (await ReservedRowsAsync(_store))
+            .Where(row => keys.AllContents.Contains(row.Key) && !keys.Values.Contains(row.Key));
+        Assert.Equal(
+            await ModelShop.Customers.FindAsync(_store, ModelShop.ByTurn.All()).Select(one => one.Key).ToListAsync(),
+            owners.Select(row => Encoding.UTF8.GetString(row.Value.Span)));
     }
 
     private async Task BuildIndexAsync()
@@ -187,10 +283,14 @@ public sealed class ProjectionModelTests : DoubleSpec
     {
         await RunningAsync(Task.WhenAll(_builds));
         await RunningAsync(Projections.ResumeAsync(Name));
+        var cancelled = await Record.ExceptionAsync(() => RunningAsync(Projections.WaitForRebuildAsync(Name, Patience)));
+        Assert.True(cancelled is null or KvPersistenceException, $"{cancelled}");
+        Assert.True(cancelled is not null || await _store.GetAsync<int?>(Junk) is null, "The rebuild has left a key.");
         await RunningAsync(Projections.WaitAsync(Name, Patience));
 
         var reportsGap = (await Projections.GetStatusAsync(Name)).Warning?.Contains("may be missing") == true;
         List<ModelOrder> recount = [];
+        List<Happening> happenings = [];
         foreach (var (customer, events) in _events.OrderBy(pair => $"{pair.Key}/", StringComparer.Ordinal))
         {
             var handled = ModelShop.NumbersIn(await _store.GetAsync<string>($"log/{customer}"));
@@ -200,8 +300,10 @@ public sealed class ProjectionModelTests : DoubleSpec
                 handled.SequenceEqual(mayLack ? all.Intersect(handled) : all),
                 $"Of the {events.Count} events of {customer} it has {string.Join(',', handled)}. Gap: {reportsGap}.");
             recount.AddRange(ModelShop.Recount(customer, events, handled));
+            happenings.AddRange(handled.Select(number => events[(int)number - 1]));
         }
 
+        await CheckSharedValuesAsync(happenings);
         Assert.False(reportsGap && _erased.Count + _mayLackEvents.Count == 0, "It reports a gap, but has none.");
         Assert.Equal(recount, await ModelShop.Orders.ListAsync(_store).Select(one => one.Value).ToListAsync());
         await RunningAsync(ModelShop.Orders.BuildIndexesAsync(_store));

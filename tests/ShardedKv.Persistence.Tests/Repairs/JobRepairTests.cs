@@ -47,7 +47,7 @@ public sealed class JobRepairTests(RepairedNode node)
 
         async Task<int> CountAsync()
         {
-            await projections.WaitAsync("count", Patience);
+            await projections.WaitForRebuildAsync("count", Patience);
             return await node.Client.GetAsync<int>("count/n");
         }
     }

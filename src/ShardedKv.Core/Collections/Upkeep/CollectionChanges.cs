@@ -94,11 +94,14 @@ internal sealed class CollectionChanges(CollectionStore view, IProgress<long>? p
     /// <returns>False if the store had no such collection.</returns>
     public async Task<bool> DropAsync(CancellationToken cancellation)
     {
-        var before = await _store.ChangeAsync(
-            stored => stored is { IsDropped: false }
-                ? stored with { Layout = CollectionLayout.Dropping, Indexes = [] }
-                : stored,
-            cancellation).ConfigureAwait(false);
+        var before = await _store.ChangeAsync(stored => stored?.BeginDrop(), cancellation).ConfigureAwait(false);
+        await FinishDropAsync(cancellation).ConfigureAwait(false);
+        return before is { Layout: not CollectionLayout.Dropped };
+    }
+
+    /// <summary>Does nothing unless a drop has begun. The fences must have been raised since.</summary>
+    public async Task FinishDropAsync(CancellationToken cancellation)
+    {
         while (await _store.ReadDefinitionAsync(cancellation).ConfigureAwait(false)
             is { Layout: CollectionLayout.Dropping } dropping)
         {
@@ -116,8 +119,6 @@ internal sealed class CollectionChanges(CollectionStore view, IProgress<long>? p
                     cancellation).ConfigureAwait(false);
             }
         }
-
-        return before is { Layout: not CollectionLayout.Dropped };
     }
 
     /// <summary>Rewrites the values that only name global entries.</summary>
