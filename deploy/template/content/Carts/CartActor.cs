@@ -17,7 +17,7 @@ public sealed class CartActor : ReceivePersistentActor
     public CartActor(string id)
     {
         PersistenceId = PersistenceIdOf(id);
-        _cart = new Cart(id, []);
+        _cart = new Cart(id, [], Version: 0);
 
         Recover<ItemAdded>(Apply);
         Command<AddItem>(add => !_cart.Products.Contains(add.Product), add =>
@@ -43,7 +43,8 @@ public sealed class CartActor : ReceivePersistentActor
         key: id => ShardedKvPersistence.Get(system).KeyOf(PersistenceIdOf(id)),
         entityId: message => (message as CartCommand)?.CartId);
 
-    private static string PersistenceIdOf(string id) => $"cart-{id}";
+    public static string PersistenceIdOf(string id) => $"cart-{id}";
 
-    private void Apply(ItemAdded added) => _cart = _cart with { Products = [.. _cart.Products, added.Product] };
+    private void Apply(ItemAdded added) =>
+        _cart = _cart with { Products = [.. _cart.Products, added.Product], Version = LastSequenceNr };
 }

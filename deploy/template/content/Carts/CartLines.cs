@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Hosting;
 using ShardedKv;
 using ShardedKv.Hosting;
@@ -18,7 +19,7 @@ public static class CartLines
     // Names that have the same text in braces lie in one shard. With the projection's name there, it is fastest.
     public static readonly KvCollection<CartLine> All = new("{cart-lines}/all", ByProduct);
 
-    // A rebuild empties the keys and collections whose names have this prefix.
+    // A rebuild replaces the keys and collections whose names have this prefix.
     private static readonly KvProjection Projection = new(ProjectionName, CartActor.Tag, async (stored, transaction) =>
     {
         if (stored.Event is ItemAdded added)
@@ -28,6 +29,10 @@ public static class CartLines
         }
     })
     { ReadModelPrefix = "{cart-lines}/" };
+
+    /// <summary>Waits until the lines have everything that this cart has.</summary>
+    public static Task WaitForAsync(ActorSystem system, Cart cart, TimeSpan timeout) => ShardedKvPersistence.Get(system)
+        .Projections.WaitForEventAsync(ProjectionName, CartActor.PersistenceIdOf(cart.Id), cart.Version, timeout);
 
     public static AkkaConfigurationBuilder WithCartLines(this AkkaConfigurationBuilder akka) =>
         akka.WithCollection(All).WithProjection(Projection);

@@ -19,20 +19,32 @@ public static class CartRoutes
                 ? Results.Problem($"IDs and products can have up to {NameLengthMax} characters.", statusCode: 400)
                 : await next(call));
 
-        routes.MapGet("/carts/{id}", (string id, ActorRegistry actors) => AskAsync(actors, new GetCart(id)));
+        routes.MapGet("/carts/{id}", (string id, ActorSystem system) => AskAsync(system, new GetCart(id)));
         routes.MapPut(
             "/carts/{id}/items/{product}",
-            (string id, string product, ActorRegistry actors) => AskAsync(actors, new AddItem(id, product)));
+            (string id, string product, ActorSystem system) => AskAsync(system, new AddItem(id, product)));
         routes.MapGet("/products/{product}/carts", (string product, KvStore store) =>
             CartLines.All.FindAsync(store, CartLines.ByProduct.Is(product)).Select(line => line.Value.CartId));
     }
 
-    private static async Task<IResult> AskAsync(ActorRegistry actors, CartCommand command)
+    private static async Task<IResult> AskAsync(ActorSystem system, CartCommand command)
     {
         try
         {
             // This throws if Program.cs has not registered the actor.
-            return Results.Ok(await actors.Get<CartActor>().Ask<Cart>(command, Timeout));
+            var cart = await ActorRegistry.For(system).Get<CartActor>().Ask<Cart>(command, Timeout);
+            if (command is AddItem)
+            {
+                // The product's list of carts has the item as soon as this request has returned.
+                await CartLines.WaitForAsync(system, cart, Timeout);
+            }
+
+            return Results.Ok(cart);
+        }
+        catch (TimeoutException)
+        {
+            return Results.Problem(
+                "The item is stored, but the lists do not show it yet. It is safe to try again.", statusCode: 503);
         }
         catch (AskTimeoutException)
         {

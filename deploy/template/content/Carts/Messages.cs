@@ -9,4 +9,5 @@ public sealed record AddItem(string CartId, string Product) : CartCommand(CartId
 public sealed record GetCart(string CartId) : CartCommand(CartId);
 
 /// <summary>The answer to every command.</summary>
-public sealed record Cart(string Id, string[] Products);
+/// <param name="Version">The sequence number of the cart's last event.</param>
+public sealed record Cart(string Id, string[] Products, long Version);

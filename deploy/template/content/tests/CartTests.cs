@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Hosting;
-using ShardedKv.Persistence;
 using ShardedKv.TestKit;
 using Starter.Web_App.Carts;
 
@@ -29,10 +28,10 @@ public sealed class CartTests : Akka.Hosting.TestKit.TestKit
     [Fact]
     public async Task Carts_are_found_by_their_products()
     {
-        await Sys.ActorOf(CartActor.PropsOf("17")).Ask<Cart>(new AddItem("17", "book"), Timeout);
         await Sys.ActorOf(CartActor.PropsOf("18")).Ask<Cart>(new AddItem("18", "lamp"), Timeout);
+        var cart = await Sys.ActorOf(CartActor.PropsOf("17")).Ask<Cart>(new AddItem("17", "book"), Timeout);
 
-        await ShardedKvPersistence.Get(Sys).Projections.WaitAsync(CartLines.ProjectionName, Timeout);
+        await CartLines.WaitForAsync(Sys, cart, Timeout);
 
         var lines = await CartLines.All.FindAsync(_store, CartLines.ByProduct.Is("book")).ToListAsync();
         Assert.Equal("17", Assert.Single(lines).Value.CartId);
