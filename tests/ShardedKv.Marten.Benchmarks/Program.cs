@@ -3,9 +3,13 @@ using JasperFx;
 using Marten;
 using Npgsql;
 using ShardedKv.EndToEnd.Benchmarks.Peers;
+using ShardedKv.MartenPeer;
 
 await using var server = NpgsqlDataSource.Create(args[0]);
-await LoadOrders.ServeAsync(order => DocumentLoad.RunAsync(order, values => new MartenLoad(server, values)));
+var models = new MartenModels(server);
+await LoadOrders.ServeAsync(order => order.Operation.Split('-') is ["models", var step]
+    ? models.RunAsync(step, order)
+    : DocumentLoad.RunAsync(order, values => new MartenLoad(server, values)));
 
 /// <summary>IDs are stored one higher, because Marten takes a zero for a missing ID.</summary>
 internal sealed class MartenLoad(NpgsqlDataSource server, int values) : DocumentLoad(values)

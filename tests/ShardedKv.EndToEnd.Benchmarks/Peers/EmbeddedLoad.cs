@@ -145,6 +145,7 @@ internal static class EmbeddedLoad
             throw new InvalidOperationException($"The first put was answered with {reply}.");
         }
 
+        ModelLoad? models = null;
         await LoadOrders.ServeAsync(order => order.Operation.Split('-', 3) switch
         {
             ["fill"] => LoadOrders.FillAsync(key => store.AskAsync(new Put(Keys[key], Value)), reply => reply is Done),
@@ -152,6 +153,7 @@ internal static class EmbeddedLoad
             ["ask", var operation] => RequestAsync(order, operation, request => region.Ask<KvReply>(request)),
             ["request", var operation] => RequestAsync(order, operation, request => store.AskAsync(request)),
             ["queue", var step, var prefix] => new QueueLoad(store, prefix).RunAsync(step, order),
+            ["models", var step] => (models ??= new(system, store)).RunAsync(step, order),
             ["documents", _, _] => DocumentLoad.RunAsync(order, values => new CollectionLoad(store, values)),
             _ => CallAsync(order, store),
         });

@@ -28,6 +28,7 @@ internal sealed record Goal(double RatioMin, int? AllocatedMax = null)
         (AskGet, 256, _) => new(0.4),
         (Persist, 32 or 256, Postgres) => new(1.5),
         (TwoShards, 64, _) => new(1.5),
+        (ModelsPart.Indexes or ModelsPart.Unique, _, var other) => new(other == ModelsPart.Marten ? 2 : 1),
         (_, CollectionsPart.HotCallers, PostgresWithStandbys) => new(1),
         (var workload, var callers, PostgresWithStandbys) when CollectionsPart.Callers.Contains(callers) =>
             CollectionsPart.Workloads.Where(one => workload.StartsWith(one.Name, StringComparison.Ordinal))

@@ -9,7 +9,11 @@ internal sealed record LoadOrder(string Operation, int Callers, TimeSpan Time);
 
 /// <param name="SlowestMilliseconds">Includes the requests that failed. It is zero if it was not measured.</param>
 internal sealed record LoadResult(
-    long Requests, double PerSecond, double P99Milliseconds, long Errors, double SlowestMilliseconds = 0);
+    long Requests, double PerSecond, double P99Milliseconds, long Errors, double SlowestMilliseconds = 0)
+{
+    /// <summary>It is zero if it was not measured.</summary>
+    public double MedianMilliseconds { get; init; }
+}
 
 /// <summary>Runs a load inside the process that embeds a store. The peer's program shares this file, so that both
 /// stores have the same callers.</summary>

@@ -23,6 +23,7 @@ internal sealed class PeersComparison(PeersOptions options, TestFolder folder, T
         await TryAsync(() => RoundTripsPart.RunAsync(options, folder, rounds), "round-trips");
         await TryAsync(() => CollectionsPart.RunAsync(options, folder, rounds), "collections");
         await TryAsync(() => CollectionsPart.RunSixNodesAsync(options, folder, rounds), "six-nodes");
+        await TryAsync(() => ModelsPart.RunAsync(options, folder, rounds), "models");
         string[] lines =
             [.. PeersTable.Of(rounds.Rows), .. PeersTable.StepsOf(rounds.Rows), .. PeersTable.Of(rounds.Findings)];
         await output.WriteLineAsync(string.Join('\n', lines));

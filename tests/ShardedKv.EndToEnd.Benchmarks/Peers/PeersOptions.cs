@@ -18,6 +18,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
                   collections-offset collections-tag collections-author collections-both collections-feed
                   collections-get collections-transfer collections-ten collections-hot collections-unique
                   collections-build six-nodes sizes-events sizes-snapshots sizes-wake sizes-many
+                  models-indexes models-unique models-wait models-rebuild
                   A first word such as http chooses all parts that begin with it. embedded chooses typed and ask,
                   commits chooses those about transactions, and goals chooses the parts that have a goal.
           --clients  Replaces the numbers of callers, except in listing, transfers, queue and round-trips.
@@ -26,7 +27,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
           --values   The sizes of the collections, from 1000. The largest is also the number of entities in sizes-many.
           --text     The number of random bytes in the text of a collection's value. The default is 140.
           --cache    The cache of each node with collections, such as 64MiB.
-          --marten   The program of ShardedKv.Marten.Benchmarks. Without it, collections leave Marten out.
+          --marten   The program of ShardedKv.Marten.Benchmarks. Without it, Marten is left out.
           --kahuna   The program of ShardedKv.Kahuna.Benchmarks, which the peer of typed, ask and request needs.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
         """;
@@ -43,6 +44,7 @@ internal sealed record PeersOptions(IReadOnlyList<string> Parts)
     [
         .. DefaultParts, "request-put", "request-get", "start", "idle", "sizes-events", "sizes-snapshots",
         "sizes-wake", "sizes-many", "collections-build", "six-nodes",
+        "models-indexes", "models-unique", "models-wait", "models-rebuild",
         .. CollectionsPart.Workloads.Select(workload => $"collections-{workload.Step}"),
     ];
 
