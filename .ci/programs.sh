@@ -39,7 +39,8 @@ need_from_conda_forge() {
   micromamba create -y -q -p "$cache/$1" -c conda-forge "$1" > /dev/null
 }
 
-# Has the tests of upgrades begin with the last release's skv and shop. A release never changes, so its build is kept.
+# use_last_release [with-shop]: has the tests of upgrades begin with the last release's skv, and with its shop. A
+# release never changes, so its build is kept.
 use_last_release() {
   source tests/upgrades/older.sh
   local release kept
@@ -50,17 +51,19 @@ use_last_release() {
     return
   fi
 
-  if [ ! -e "$kept/shop/Shop.dll" ]; then
-    announce "building the release $release"
-    git worktree add --quiet --detach "$work/release" "$release"
-    # The build gets its name only when it is complete.
-    mkdir -p "$cache"
-    rm -rf "$kept" "$kept.new"
-    build_older "$work/release/src/ShardedKv.Cli" "$kept.new"
-    build_older "$work/release/tests/samples/Shop" "$kept.new/shop"
-    mv "$kept.new" "$kept"
-  fi
+  [ -e "$kept/skv" ] || build_release "$release" src/ShardedKv.Cli "$kept"
+  [ -e "$kept/shop/Shop.dll" ] || [ "${1:-}" != with-shop ] || build_release "$release" tests/samples/Shop "$kept/shop"
   export SKV_OLDER_PROGRAM=$kept/skv SKV_OLDER_SHOP=$kept/shop
+}
+
+# build_release COMMIT PROJECT FOLDER: the build gets its name only when it is complete.
+build_release() {
+  announce "building $2 of the release $1"
+  [ -d "$work/release" ] || git worktree add --quiet --detach "$work/release" "$1"
+  mkdir -p "$cache"
+  rm -rf "$3" "$3.new"
+  build_older "$work/release/$2" "$3.new"
+  mv "$3.new" "$3"
 }
 
 # use_precompiled [OPTION]...: compiles the built skv ahead of time, as the container image does, and has the tests use
