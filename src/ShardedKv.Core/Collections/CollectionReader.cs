@@ -128,34 +128,21 @@ internal sealed class CollectionReader<T>(KvCollection<T> collection, IKvStore s
 
     /// <summary>Lists the stored rows together with those that the transaction had written when the listing began. So
     /// a loop that changes what it finds does not find its own changes.</summary>
-    private async IAsyncEnumerable<ScannedRow> RowsAsync(
+    private IAsyncEnumerable<ScannedRow> RowsAsync(Scan scan, CancellationToken cancellation) =>
+        StoredRowsAsync(scan, cancellation).With(() => transaction?.WritesIn(scan.Range) ?? []);
+
+    private async IAsyncEnumerable<ScannedRow> StoredRowsAsync(
         Scan scan, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var written = transaction?.WritesIn(scan.Range) ?? [];
-        var replaced = written.Select(write => write.Key).ToHashSet();
-        var waiting = new Queue<ScannedRow>(written.Where(write => write.Value is not null)
-            .Select(write => new ScannedRow(write.Key, default, write.Value!.Value)));
         var range = await BeginRangeAsync(isCount: scan.Content == ScanContent.Keys).ConfigureAwait(false);
         var idAt = Keys.Value([]).Span.Length;
         range?.First = scan.Range.From is { } from && from.Span.Length > idAt ? Key.Of(from.Memory[idAt..]) : null;
         await foreach (var row in Store.Whole.RowsAsync(scan, cancellation).ConfigureAwait(false))
         {
             range?.Last = Key.Of(row.Key.Memory[idAt..]);
-            while (waiting.TryPeek(out var put) && put.Key < row.Key)
-            {
-                yield return waiting.Dequeue();
-            }
-
-            if (!replaced.Contains(row.Key))
-            {
-                yield return row;
-            }
+            yield return row;
         }
 
         range?.Last = null;
-        foreach (var put in waiting)
-        {
-            yield return put;
-        }
     }
 }

@@ -22,7 +22,7 @@ public static class KvReads
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
         var view = HiddenModel.ViewOf(store, key);
-        if (!view.TryReadAtOnce(key, out var found, cancellation))
+        if (!view.TryReadOfHandler(key, out var found) && !view.TryReadAtOnce(key, out found, cancellation))
         {
             found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
         }
@@ -36,7 +36,7 @@ public static class KvReads
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
         var view = HiddenModel.ViewOf(store, key);
-        if (!view.TryReadAtOnce(key, out var found, cancellation))
+        if (!view.TryReadOfHandler(key, out var found) && !view.TryReadAtOnce(key, out found, cancellation))
         {
             found = await view.ReadAsync(TextKeys.Of(key), cancellation).ConfigureAwait(false);
         }
@@ -75,12 +75,19 @@ public static class KvReads
     {
         var scan = new Scan(TextKeys.RangeOf(prefix)) { Content = ScanContent.Count };
         var view = HiddenModel.ViewOf(store, prefix);
-        return ((Scanned)await view.SendAsync(scan, cancellation).ConfigureAwait(false)).Count;
+        return UncommittedRows.OfHandler(view, scan.Range) is []
+            ? ((Scanned)await view.SendAsync(scan, cancellation).ConfigureAwait(false)).Count
+            : await RowsAsync(view, prefix, ScanContent.Keys, cancellation).LongCountAsync(cancellation)
+                .ConfigureAwait(false);
     }
 
     private static IAsyncEnumerable<ScannedRow> RowsAsync(
-        KvStore store, string prefix, ScanContent content, CancellationToken cancellation) =>
-        store.RowsAsync(new Scan(TextKeys.RangeOf(prefix)) { Content = content }, cancellation);
+        KvStore store, string prefix, ScanContent content, CancellationToken cancellation)
+    {
+        var scan = new Scan(TextKeys.RangeOf(prefix)) { Content = content };
+        var stored = store.RowsAsync(scan, cancellation);
+        return KvTransaction.Ambient is null ? stored : stored.With(() => UncommittedRows.OfHandler(store, scan.Range));
+    }
 
     internal static async IAsyncEnumerable<ScannedRow> RowsAsync(
         this KvStore store, Scan scan, [EnumeratorCancellation] CancellationToken cancellation)

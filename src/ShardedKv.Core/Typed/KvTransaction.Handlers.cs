@@ -17,7 +17,7 @@ public sealed partial class KvTransaction
     /// <summary>The bytes of the values that it has read, or has kept from lookups.</summary>
     private long _readBytes;
 
-    /// <summary>The transaction of the projection's handler that is running, if any. A collection's lookups see its
+    /// <summary>The transaction of the projection's handler that is running, if any. Typed reads see its
     /// writes even if they are given the store, or their results would depend on where a batch of events
     /// ends.</summary>
     internal static KvTransaction? Ambient
@@ -106,6 +106,17 @@ public sealed partial class KvTransaction
             {
                 (_readBytes, _isAheadMixed) = (_readBytes + found.Value.Length, true);
             }
+        }
+    }
+
+    /// <param name="found">Null if the key is deleted.</param>
+    internal bool TryGetWritten(Key key, out Found? found)
+    {
+        lock (_lock)
+        {
+            var isWritten = _written.TryGetValue(key, out var write);
+            found = write.Request is Put put ? new(put.Value, default) { ExpiresIn = put.ExpiresAfter } : null;
+            return isWritten;
         }
     }
 
