@@ -1,6 +1,8 @@
 using Akka.Persistence.Query;
+using Google.Protobuf;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -70,7 +72,7 @@ public sealed class RebuildTests : ProjectionSpec
         var status = await FailureAsync();
         await WriteAsync("p", 4, 4);
         await Projections.WaitAsync("log", Patience);
-        Assert.StartsWith("The rebuild has stopped", status.Error, StringComparison.Ordinal);
+        Assert.StartsWith("The rebuild keeps failing", status.Error, StringComparison.Ordinal);
         Assert.Equal(Numbers(4), await LogOfAsync("p"));
         await Projections.SkipAsync("log", status.FailedOffset!.Value);
         await (isFinished ? Task.CompletedTask : Projections.CancelRebuildAsync("log"));
@@ -104,18 +106,20 @@ public sealed class RebuildTests : ProjectionSpec
             (await Assert.ThrowsAsync<KvIndexException>(() => Seats.PutAsync(Store, "x", new(row), stop))).ConflictingId));
     }
 
-    [Fact]
-    public async Task A_handler_that_reads_through_the_store_sees_the_new_model()
+    [Theory, InlineData(1), InlineData(1_000)]
+    public async Task A_handler_that_reads_through_the_store_sees_its_batch_and_the_new_model(int batchSize)
     {
         await Store.PutAsync("factor", 10);
         await WriteAsync("p", 1, 3);
         Projections.Start(Log(async (envelope, transaction) =>
         {
             var (keys, seats) = (await Store.ScanKeysAsync("log/").CountAsync(), await Seats.CountAsync(Store));
+            Assert.Equal(keys, await Store.WithPrefix("lo").CountAsync("g/"));
+            Assert.Equal(Math.Max(0, keys - 1) * 11, await Store.GetAsync<int>($"log/{keys}"));
             await Seats.PutAsync(transaction, $"{envelope.SequenceNr}", new((int)envelope.SequenceNr));
             transaction.Put($"log/{envelope.SequenceNr}", (keys * await transaction.GetAsync<int>("factor")) + seats);
         }) with
-        { BatchSize = 1 });
+        { BatchSize = batchSize });
         await CaughtUpAsync();
 
         await Projections.RebuildAsync("log");
@@ -147,6 +151,22 @@ public sealed class RebuildTests : ProjectionSpec
         Assert.Equal("b", (await added.FindAsync(Store, ByRow.Is(3)).SingleAsync()).Key);
         await Assert.ThrowsAsync<KvIndexException>(() => Seats.PutAsync(Store, "x", new(2)));
         await Seats.PutAsync(Store, "x", new(1));
+    }
+
+    [Fact]
+    public async Task A_projection_whose_offset_was_lost_begins_again()
+    {
+        Projections.Start(Log());
+        await WriteAsync("p", 1, 2);
+        await CaughtUpAsync();
+        await Projections.PauseAsync("log");
+        var lost = new Put(new ProjectionKeys("default", "log").Slice(0), new SliceRow { Offset = 9 }.ToByteArray());
+        await Store.AskAsync(new Transaction([], [lost], []));
+
+        await Projections.RebuildAsync("log");
+        await WriteAsync("p", 3, 3);
+
+        Assert.Equal((null, Numbers(3)), ((await CaughtUpAsync()).Error, await LogOfAsync("p")));
     }
 
     [Fact]

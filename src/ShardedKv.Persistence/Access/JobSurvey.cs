@@ -70,7 +70,7 @@ internal sealed record JobSurvey(
     public IReadOnlyList<HealthFinding> Findings() =>
     [
         .. About(
-            "projection-failing", Warning, "an error stops these projections",
+            "projection-failing", Warning, "an error stops these projections or their rebuilds",
             NamesOf(status => status.Error is not null), "'skv projections' and the console's Jobs show the errors."),
         .. About(
             "projection-incomplete", Warning, "the read models of these projections may be incomplete",

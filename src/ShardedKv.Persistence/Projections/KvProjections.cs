@@ -75,7 +75,8 @@ public sealed class KvProjections
         new ProjectionWaits(this, _journal, name, timeout, cancellation).ForAllAsync(includesRebuild: false);
 
     /// <summary>Waits until a projection has handled the events of one persistence ID up to a sequence number, so that
-    /// a request can read its own write. Neither other slices nor later events hold it up.</summary>
+    /// a request can read its own write. Later events do not hold it up, and other slices only while they apply an
+    /// event that does not fit into a transaction.</summary>
     /// <param name="sequenceNr">The actor's <c>LastSequenceNr</c> once it has persisted the event. That event need not
     /// have the projection's tag.</param>
     /// <exception cref="KvPersistenceException">The journal has no such event.</exception>
@@ -161,7 +162,7 @@ public sealed class KvProjections
     /// Has a projection handle all events again, and replace the keys under its
     /// <see cref="KvProjection.ReadModelPrefix"/> with the result. The old read model serves and follows new events
     /// meanwhile. If this member has started the projection, its definition replaces the stored one. It returns when
-    /// the order is stored, and <see cref="WaitForRebuildAsync"/> waits for the result.
+    /// the order is stored, and <see cref="WaitForRebuildAsync"/> waits for the result. A running rebuild begins again.
     /// </summary>
     /// <remarks>A projection with outside effects has no transaction, so its keys are deleted first.</remarks>
     /// <exception cref="InvalidOperationException">

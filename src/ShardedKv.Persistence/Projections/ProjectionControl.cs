@@ -1,6 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Queries;
 
 namespace ShardedKv.Persistence.Projections;
 
@@ -65,7 +66,8 @@ internal sealed class ProjectionControl(
         ProjectionChanges.CanRebuildBeside(stored.Row, Own?.ToRow() ?? stored.Row)
         && await rows.HasLevelAsync().ConfigureAwait(false)
         && await Whole.AskAsync(new Get(rows.Keys.HiddenModel("").Keys.Bytes)).ConfigureAwait(false)
-            is not Rejected { Reason: RejectReason.Forbidden };
+            is not Rejected { Reason: RejectReason.Forbidden }
+        && await HasValidOffsetsAsync(stored).ConfigureAwait(false);
 
     public Task CancelRebuildAsync() => ChangeAsync(stored => stored.Row switch
     {
@@ -124,6 +126,16 @@ internal sealed class ProjectionControl(
         }
 
         started.GetValueOrDefault(_name)?.End();
+    }
+
+    /// <summary>After a restore, a slice can be at an offset whose event is lost. No rebuild could reach it.</summary>
+    private async Task<bool> HasValidOffsetsAsync(StoredProjection stored)
+    {
+        var slices = await rows.SlicesAsync(stored).ConfigureAwait(false);
+        var faults = await Task.WhenAll(
+            slices.Select(slice => OffsetCheck.FaultOfAsync(rows.Store, journal, interest: null, slice.Offset)))
+            .ConfigureAwait(false);
+        return Array.TrueForAll(faults, fault => fault is null);
     }
 
     private async Task<bool> TryClearRebuildAsync(StoredProjection stored)

@@ -66,7 +66,8 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         var (percent, replayStops) = await ReplayAsync(stored, offset).ConfigureAwait(false);
         var stuck = notes.Stuck(slices).Concat(replayStops.Select(stop => stop with
         {
-            Error = $"The rebuild has stopped, and the old read model stays in use. {stop.Error}",
+            Error = "The rebuild keeps failing until you correct the cause, skip the event or cancel it. The old read "
+                + $"model stays in use. {stop.Error}",
         })).FirstOrDefault();
         return new KvProjectionStatus
         {
@@ -307,7 +308,8 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     private ValueTask<bool> HasKeysAsync(KeyRange[] ranges) => KeysIn(ranges).AnyAsync();
 
     private IAsyncEnumerable<ImmutableArray<ScannedRow>> KeysIn(KeyRange[] ranges) => ranges.ToAsyncEnumerable()
-        .SelectMany(range => Store.PagesAsync(new Scan(range) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce }))
+        .SelectMany(range =>
+            Store.PagesAsync(new Scan(range) { Content = ScanContent.Keys, Limit = KeysClearedAtOnce }))
         .Where(rows => !rows.IsEmpty);
 
     /// <param name="end">The offset that the usual slices have reached.</param>

@@ -100,8 +100,9 @@ internal sealed class ProjectionRunner(
                 open.Store.Store,
                 keys.Lock(slice, _own.Version),
                 held => new SliceRunner(
-                    new(_own, RowsOf(open, held) with { Keys = keys }, definition, slice, envelopesOf), journal.Keys, log)
-                    .RunAsync(open.Interest, progress),
+                    new(_own, RowsOf(open, held) with { Keys = keys }, definition, slice, envelopesOf),
+                    journal.Keys,
+                    log).RunAsync(open.Interest, progress),
                 end.Token));
 
         Task RebuildAsync() => JobLoop.HoldAsync(

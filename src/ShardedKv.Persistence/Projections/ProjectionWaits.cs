@@ -5,7 +5,7 @@ using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Projections;
 
-/// <summary>One caller's wait for a projection. If its time runs out, it says what has held the projection up.</summary>
+/// <summary>One caller's wait for a projection. If its time runs out, it says why.</summary>
 internal sealed class ProjectionWaits(
     KvProjections projections, JournalAccess journal, string name, TimeSpan timeout, CancellationToken cancellation)
 {

@@ -10,7 +10,7 @@ using ShardedKv.Persistence.Index;
 
 namespace ShardedKv.Persistence.Projections;
 
-/// <summary>Takes a rebuild from one stage to the next. It needs no handler, and one member does it at a time.</summary>
+/// <summary>Takes a rebuild from one stage to the next, on one member at a time. It needs no handler.</summary>
 /// <remarks>
 /// <para>
 /// First, further slices replay the events into a <see cref="HiddenModel"/>, while the usual ones keep the old model up
@@ -99,9 +99,11 @@ internal sealed class RebuildRunner(ProjectionRows rows, StoredProjection stored
 
     private async Task CopyAsync(IndexInterest interest)
     {
-        // With another tag, the new model may still lack values that the old one has.
+        // With another tag, the new model may still lack values that the old one has. An error ends this wait, because
+        // the remedy may need the copy to be over.
         var end = (await IndexProgress.CurrentAsync(rows.Store, journal, interest).ConfigureAwait(false)).LastOffset;
-        while (!await rows.HasPassedAsync(end, stored, journal).ConfigureAwait(false))
+        while (!await rows.HasPassedAsync(end, stored, journal).ConfigureAwait(false)
+            && await rows.StopsAsync(stored).ConfigureAwait(false) is [])
         {
             await Task.Delay(LookInterval, _stop).ConfigureAwait(false);
         }

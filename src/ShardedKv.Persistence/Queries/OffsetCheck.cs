@@ -12,9 +12,19 @@ internal static class OffsetCheck
     /// <exception cref="KvPersistenceException">The journal has not given the offset out.</exception>
     public static async Task RunAsync(StoreCalls store, JournalKeys keys, IndexInterest interest, long offset)
     {
+        if (await FaultOfAsync(store, keys, interest, offset).ConfigureAwait(false) is { } evidence)
+        {
+            throw Refusal(offset, evidence);
+        }
+    }
+
+    /// <returns>What shows that the journal has not given the offset out; null if it has.</returns>
+    public static async Task<string?> FaultOfAsync(
+        StoreCalls store, JournalKeys keys, IndexInterest? interest, long offset)
+    {
         if (offset <= 0)
         {
-            return;
+            return null;
         }
 
         var (state, _) = await IndexProgress.StateAsync(store, keys).ConfigureAwait(false);
@@ -26,17 +36,15 @@ internal static class OffsetCheck
 
         if (offset > state.LastOffset)
         {
-            throw Refusal(offset, $"its highest offset is {state.LastOffset}");
+            return $"its highest offset is {state.LastOffset}";
         }
 
         var jump = state.Jumps.FirstOrDefault(one => one.From < offset && offset <= one.To);
-        if (jump is not null
+        var isPassedOver = jump is not null
             ? offset < jump.To
             : state.LastOffset >= IndexProgress.RevisionJumpMin
-                && await WasPassedOverAsync(store, keys, offset).ConfigureAwait(false))
-        {
-            throw Refusal(offset, "its offsets jumped over that number after a restore or a recovery");
-        }
+                && await WasPassedOverAsync(store, keys, offset).ConfigureAwait(false);
+        return isPassedOver ? "its offsets jumped over that number after a restore or a recovery" : null;
     }
 
     /// <summary>Looks for a jump of the offsets of which the stored index has no record.</summary>
