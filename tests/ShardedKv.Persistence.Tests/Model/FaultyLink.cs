@@ -9,6 +9,7 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStor
 {
     private readonly Random _random = new(seed);
     private volatile bool _hasCrashed;
+    private volatile bool _countsOnlyGate;
     private int _transactionsLeft = int.MaxValue;
 
     public bool HasCrashed => _hasCrashed;
@@ -17,7 +18,13 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStor
     public void Crash() => _hasCrashed = true;
 
     /// <summary>It crashes instead of sending the transaction after so many.</summary>
-    public void CrashAfter(int transactions) => Volatile.Write(ref _transactionsLeft, transactions);
+    /// <param name="atGate">Only the transactions count that write the gate, which are the steps of a large event.
+    /// </param>
+    public void CrashAfter(int transactions, bool atGate = false)
+    {
+        _countsOnlyGate = atGate;
+        Volatile.Write(ref _transactionsLeft, transactions);
+    }
 
     public Task<TimeBounds?> GetTimeAsync() => ((IStoreInternals)store).GetTimeAsync();
 
@@ -32,7 +39,9 @@ internal sealed class FaultyLink(KvTestRegion store, int seed) : IKvStore, IStor
 
         // The thousands of reads of a large event would take too long otherwise.
         await Task.Delay(draw < 10 && !(request is Get && ModelShop.IsCounter(request.Key)) ? draw : 0, cancellation);
-        if (request is Transaction && Interlocked.Decrement(ref _transactionsLeft) < 0)
+        if (request is Transaction transaction
+            && (!_countsOnlyGate || transaction.Then.Any(write => write.Key.Span.EndsWith("}G"u8)))
+            && Interlocked.Decrement(ref _transactionsLeft) < 0)
         {
             Crash();
         }

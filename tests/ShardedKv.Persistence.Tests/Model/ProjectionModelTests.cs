@@ -49,17 +49,20 @@ public sealed class ProjectionModelTests : DoubleSpec
     private ActorSystem _writer = null!;
     private KvReminders _reminders = null!;
     private bool _keepsForRebuilds;
+    private int _largeEvents;
 
     public static TheoryData<int> Seeds => new(Enumerable.Range(Setting("SKV_SEED", 1), Setting("SKV_SEEDS", 6)));
 
     private KvProjections Projections => ShardedKvPersistence.Get(_writer).Projections;
+
+    private bool HasCrashed => _members.Exists(member => member.Link.HasCrashed);
 
     private IEnumerable<string> Customers => _events.Keys.Except(_erased);
 
     [Theory, MemberData(nameof(Seeds))]
     public async Task Every_read_model_equals_a_recount_and_no_reminder_is_lost_or_repeated(int seed)
     {
-        (_random, _store, _keepsForRebuilds) = (new(seed), new(_clock), seed % 2 == 0);
+        (_random, _store, _keepsForRebuilds, _largeEvents) = (new(seed), new(_clock), seed % 2 == 0, seed);
         _writer = StartSystem(_store);
         _reminders = new(_writer, "shop", new() { Prepare = due => due });
         _reminders.Start(_writer.ActorOf(actor => actor.Receive<KvReminder>((due, context) =>
@@ -99,12 +102,12 @@ public sealed class ProjectionModelTests : DoubleSpec
         var customer = Customers.ElementAtOrDefault(_random.Next(5)) ?? $"c{_events.Count}";
         var (step, run) = (_random.Next(100), _events.ContainsKey(customer)) switch
         {
-            ( < 44, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
-            ( < 47, _) => ($"large {customer}", () => MaybeCrashAfterAsync(WriteAsync(customer, isLarge: true), 8)),
+            ( < 43, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
+            ( < 47, _) => ($"large {customer}", () => WriteLargeAsync(customer)),
             ( < 58, _) => ($"wait {customer}", () => WaitAsync(customer)),
             ( < 70, _) => ($"delete {customer}", () => DeleteAsync(customer)),
             ( < 71, _) => ($"erase {customer}", () => EraseAsync(customer)),
-            ( < 77, _) => ("rebuild", () => MaybeCrashAfterAsync(RebuildAsync(), 40)),
+            ( < 77, _) => ("rebuild", RebuildAsync),
             ( < 79, _) => ("cancel", CancelAsync),
             ( < 81, _) => ("pause", () => Projections.PauseAsync(Name)),
             ( < 84, _) => ("build", BuildIndexAsync),
@@ -150,24 +153,45 @@ public sealed class ProjectionModelTests : DoubleSpec
         }
     }
 
-    /// <summary>In half of the cases, the first member that makes a random number of further transactions crashes.
-    /// </summary>
-    private async Task MaybeCrashAfterAsync(Task change, int transactionsMax)
+    /// <summary>Each large event meets events of other slices, and a crash at the next of its steps, or none.</summary>
+    private async Task WriteLargeAsync(string customer)
     {
-        await change;
-        if (_random.Next(-transactionsMax, transactionsMax) is >= 0 and var transactions)
+        const int steps = 6;
+        await RunningAsync(Projections.ResumeAsync(Name));
+        await CrashDuringAsync(WriteBesideOthersAsync, _largeEvents++ % (steps + 1), atGate: true);
+
+        // A later rebuild would hide what has gone wrong.
+        await CheckAsync();
+
+        async Task WriteBesideOthersAsync()
         {
-            _members.ForEach(member => member.Link.CrashAfter(transactions));
-            for (var looks = 0; looks < 50 && !_members.Exists(member => member.Link.HasCrashed); looks++)
+            await WriteAsync(customer, isLarge: true);
+            foreach (var other in Customers.Where(other => other != customer).ToList())
             {
-                await Task.Delay(20);
+                await Task.Delay(30);
+                await WriteAsync(other);
             }
 
-            _members.ForEach(member => member.Link.CrashAfter(int.MaxValue));
-            foreach (var member in _members.FindAll(member => member.Link.HasCrashed))
-            {
-                await CrashAsync(member);
-            }
+            var handled = Projections.WaitAsync(Name, Patience);
+            await RunningAsync(UntilAsync(() => Task.FromResult(handled.IsCompleted || HasCrashed)));
+        }
+    }
+
+    /// <summary>A member crashes once it has made so many transactions, if it does so soon.</summary>
+    private async Task CrashDuringAsync(Func<Task> change, int transactions, bool atGate)
+    {
+        _members.ForEach(member => member.Link.CrashAfter(transactions, atGate));
+        await change();
+        for (var looks = 0; looks < 20 && !HasCrashed; looks++)
+        {
+            await Task.Delay(50);
+            _clock.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        _members.ForEach(member => member.Link.CrashAfter(int.MaxValue));
+        foreach (var member in _members.FindAll(member => member.Link.HasCrashed))
+        {
+            await CrashAsync(member);
         }
     }
 
@@ -218,6 +242,10 @@ public sealed class ProjectionModelTests : DoubleSpec
         _mayLackEvents.UnionWith(_keepsForRebuilds ? [] : _haveDeleted);
         await _store.PutAsync(Junk, 1);
         await RunningAsync(Projections.RebuildAsync(Name));
+        if (_random.Next(-40, 40) is >= 0 and var transactions)
+        {
+            await CrashDuringAsync(() => Task.CompletedTask, transactions, atGate: false);
+        }
     }
 
     private async Task CancelAsync()
