@@ -39,6 +39,24 @@ internal sealed class CachingSnapshot(IStoreSnapshot store) : IStoreSnapshot, IR
         return isThere;
     }
 
+    /// <summary>Looks up keys together, which is faster than the single reads that would follow.</summary>
+    public void ReadAhead(List<byte[]> keys)
+    {
+        keys.RemoveAll(key => !rows.TryAdd(key, null));
+        Lookups += keys.Count;
+        IReadsManyKeys.Read(store, keys, (key, row) =>
+        {
+            if (row.Length <= RowBytesMax)
+            {
+                rows[key] = row.ToArray();
+            }
+            else
+            {
+                rows.Remove(key);
+            }
+        });
+    }
+
     public bool TryGetPopular(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) =>
         IListsRows.TryGetPopular(store, key, out value);
 

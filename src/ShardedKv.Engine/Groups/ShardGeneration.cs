@@ -164,6 +164,10 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         return revision;
     }
 
+    /// <summary>Prepares the reads of the values that a command is going to compare, delete or index.</summary>
+    public void ReadAhead(IEnumerable<ReadOnlyMemory<byte>> keys, ApplyScope scope) =>
+        scope.Before.ReadAhead([.. keys.Select(key => StoreKeys.Value(ValuePrefix, key.Span))]);
+
     /// <summary>Writes a value's row and the index rows that are derived from it. It allocates no revision.</summary>
     /// <param name="row">The row as <see cref="ValueRow"/> encodes it, or null to delete it.</param>
     public void WriteRow(byte[] stored, byte[]? row, ApplyScope scope)

@@ -11,6 +11,9 @@ namespace ShardedKv.Engine.Batches;
 /// <summary>Applies a batch to its shard. The operations run in order, each as if it had been sent alone.</summary>
 internal static class BatchWrites
 {
+    /// <summary>Fewer keys are read as fast one by one.</summary>
+    public const int KeysReadAheadMin = 16;
+
     /// <param name="batch">The operations as <see cref="BatchCodec"/> encodes them. The whole batch is rejected if it
     /// is malformed or has a key of another shard.</param>
     public static StoredReply Apply(
@@ -27,6 +30,7 @@ internal static class BatchWrites
             return StoredReply.Rejected(RejectReason.SeveralShards);
         }
 
+        ReadAhead(operations, shard, scope);
         var replies = new List<StoredReply>(operations.Count);
         var room = Batch.ReadBytesMax;
         var rewritesEnd = RewriteLimits.EndOfBatch(scope);
@@ -52,6 +56,7 @@ internal static class BatchWrites
         StoreLimits limits,
         ApplyScope scope)
     {
+        ReadAhead(operations, shard, scope);
         var room = Batch.ReadBytesMax;
         var rewritesEnd = scope.IsDecided ? long.MaxValue : RewriteLimits.EndOfBatch(scope);
         foreach (var operation in operations)
@@ -67,6 +72,19 @@ internal static class BatchWrites
         }
 
         return null;
+    }
+
+    /// <summary>A put of a plain key is left out, because it may not have to read the row that it replaces.</summary>
+    private static void ReadAhead(List<RequestView> operations, ShardGeneration shard, ApplyScope scope)
+    {
+        if (operations.Count >= KeysReadAheadMin)
+        {
+            shard.ReadAhead(
+                from one in operations
+                where one.Kind == RequestKind.Delete || CollectionKeys.IsValue(one.Key.Span, out _, out _)
+                select one.Key,
+                scope);
+        }
     }
 
     /// <param name="room">How many more bytes of values fit in the batch's replies.</param>

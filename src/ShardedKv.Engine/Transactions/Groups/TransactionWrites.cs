@@ -130,6 +130,11 @@ internal static class TransactionWrites
     /// <returns>A result that names the first failed comparison, if there is one.</returns>
     public static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
+        if (step.If.Count >= BatchWrites.KeysReadAheadMin)
+        {
+            shard.ReadAhead(step.If.Select(compare => compare.Key), scope);
+        }
+
         for (var place = 0; place < step.If.Count; place++)
         {
             var compare = step.If[place];
