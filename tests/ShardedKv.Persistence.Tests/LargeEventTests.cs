@@ -105,6 +105,29 @@ public sealed class LargeEventTests : ProjectionSpec
         Assert.Equal([1], await CountsAsync());
     }
 
+    [Fact]
+    public async Task A_write_that_the_store_refuses_stops_it_halfway_and_a_skip_applies_the_rest()
+    {
+        var refused = Key.FromText("log/0700");
+        Start(store: new LevelStore(Store)
+        {
+            Instead = request => request is Transaction step && step.Then.Any(one => one.Key == refused)
+                ? Rejections.Of(RejectReason.ValueBounds)
+                : null,
+        });
+        Projections.Start(Log(CountAsync));
+        await WriteAsync("p", 1, 4);
+
+        var status = await FailureAsync();
+        Assert.Contains("is partly applied", status.Error, StringComparison.Ordinal);
+        Assert.Equal(700, (await CountsAsync()).Count);
+        await Projections.SkipAsync("log", status.FailedOffset!.Value);
+        await Projections.WaitForEventAsync("log", "p", 4, Patience);
+
+        Assert.Equal([4, .. Enumerable.Repeat(1, Many - 2)], await CountsAsync());
+        Assert.Null((await CaughtUpAsync()).Error);
+    }
+
     [Theory, InlineData(null, FeatureLevels.Known), InlineData("log/", FeatureLevels.ReadModels - 1)]
     public async Task It_needs_a_prefix_and_the_feature_level(string? prefix, int level)
     {

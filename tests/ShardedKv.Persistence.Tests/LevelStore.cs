@@ -12,9 +12,12 @@ internal sealed class LevelStore(IKvStore store) : IKvStore, IStoreInternals
     /// <summary>Runs between each reply and its caller.</summary>
     public Func<KvRequest, Task> After { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Can answer a request in the store's place.</summary>
+    public Func<KvRequest, KvReply?> Instead { get; set; } = _ => null;
+
     public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
-        var reply = await store.AskAsync(request, deadline, cancellation);
+        var reply = Instead(request) ?? await store.AskAsync(request, deadline, cancellation);
         await After(request);
         return reply;
     }

@@ -1,4 +1,4 @@
-using ShardedKv.Persistence.Queries;
+using ShardedKv.Persistence.Access;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -9,24 +9,24 @@ public sealed class ReadBudgetTests
     {
         using var budget = new ReadBudget(turns: 1, stallsAfter: TimeSpan.FromHours(1));
         using var stop = new CancellationTokenSource();
-        var first = await budget.TakeAsync(waits: false, stop.Token);
+        var first = budget.TryTake(stop.Token);
 
-        Assert.Null(await budget.TakeAsync(waits: false, default));
-        var waiting = budget.TakeAsync(waits: true, default).AsTask();
+        Assert.Null(budget.TryTake(default));
+        var waiting = budget.WaitAsync(default).AsTask();
         Assert.False(waiting.IsCompleted);
         await stop.CancelAsync();
         first!.Dispose();
 
         using var second = await waiting;
-        Assert.Equal((true, null), (second is not null, await budget.TakeAsync(waits: false, default)));
+        Assert.Equal((true, null), (second is not null, budget.TryTake(default)));
     }
 
     [Fact]
     public async Task A_stalled_consumer_holds_up_nobody_for_long()
     {
         using var budget = new ReadBudget(turns: 1, stallsAfter: TimeSpan.FromMilliseconds(50));
-        using var stalled = await budget.TakeAsync(waits: false, default);
+        using var stalled = budget.TryTake(default);
 
-        Assert.Null(await budget.TakeAsync(waits: true, default));
+        Assert.Null(await budget.WaitAsync(default));
     }
 }

@@ -36,6 +36,24 @@ public sealed class RebuildTests : ProjectionSpec
         await UntilAsync(async () => !await HasHiddenRowsAsync());
     }
 
+    [Fact]
+    public async Task A_watcher_hears_only_of_the_keys_that_a_rebuild_changes()
+    {
+        Projections.Start(Log());
+        await Task.WhenAll(WriteAsync("p", 1, 2), WriteAsync("q", 1, 2));
+        await CaughtUpAsync();
+        await Task.WhenAll(Store.PutAsync("log/junk", 1), Store.PutAsync("log/p", "damaged,"));
+        var watch = new Watch(KeyRange.Prefix(""));
+        var start = Assert.IsType<Watched>(await Store.AskAsync(watch)).Next;
+
+        await Projections.RebuildAsync("log");
+        await CaughtUpAsync();
+
+        var changes = await Store.WatchAsync(watch with { From = start }).SelectMany(news => news.Changes)
+            .Select(change => $"{change.Kind} {change.Key}").Take(2).Order().ToListAsync();
+        Assert.Equal(["Deleted log/junk", "Put log/p"], changes);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_cancellation_or_a_rollback_leaves_the_old_model(bool isRollback)
     {

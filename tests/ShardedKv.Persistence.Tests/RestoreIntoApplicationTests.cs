@@ -57,6 +57,25 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     }
 
     [Fact]
+    public async Task A_rebuild_that_was_backed_up_halfway_ends_in_the_copy()
+    {
+        await BackUpSourceAsync(async source =>
+        {
+            source.HoldsReplayAt = Events / 2;
+            await source.Node.Store.PutAsync("totals/all", -1);
+            await source.Projections.RebuildAsync("totals");
+            await DoubleSpec.UntilAsync(
+                async () => (await source.Projections.GetStatusAsync("totals")).RebuiltPercent > 0);
+        });
+        var copy = await OpenAsync("shards = 5");
+
+        await copy.Node.Operator.RestoreAsync(FromBackup);
+
+        await copy.Projections.WaitForRebuildAsync("totals", Patience);
+        await GoesOnAsync(copy);
+    }
+
+    [Fact]
     public async Task A_backup_of_entities_has_a_format_that_the_last_release_refuses()
     {
         await BackUpSourceAsync();
@@ -244,7 +263,7 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     }
 
     /// <summary>The source has two reminders, of which one is due.</summary>
-    private async Task BackUpSourceAsync()
+    private async Task BackUpSourceAsync(Func<Application, Task>? atLast = null)
     {
         var source = await OpenAsync(delivers: false);
         await Task.WhenAll(Enumerable.Range(0, Entities).Select(id => new JournalDriver(source.System, $"p{id}"))
@@ -254,6 +273,7 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         await source.Queue.SetAsync("due", "now", KvSchedule.After(TimeSpan.Zero));
         await source.Queue.SetAsync("later", "tomorrow", KvSchedule.After(TimeSpan.FromDays(1)));
         await source.Node.Store.PutAsync("owner", "ann");
+        await (atLast?.Invoke(source) ?? Task.CompletedTask);
         await source.Node.Operator.BackUpAsync(new() { Directory = Backup });
         await LoseAsync();
     }
@@ -291,8 +311,12 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
 
         public ConcurrentQueue<string> Mail { get; } = new();
 
-        private static async Task AddAsync(EventEnvelope one, KvTransaction transaction)
+        /// <summary>The offset at which a rebuild stands still.</summary>
+        public long HoldsReplayAt { get; set; } = long.MaxValue;
+
+        private async Task AddAsync(EventEnvelope one, KvTransaction transaction)
         {
+            await Task.Delay(one.IsReplay() && ((Sequence)one.Offset).Value >= HoldsReplayAt ? Timeout.Infinite : 0);
             transaction.Put("totals/all", await transaction.GetAsync<int>("totals/all") + 1);
             var before = await Totals.GetAsync(transaction, one.PersistenceId);
             await Totals.PutAsync(transaction, one.PersistenceId, new((before?.Count ?? 0) + 1));

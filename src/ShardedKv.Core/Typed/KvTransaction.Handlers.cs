@@ -47,8 +47,11 @@ public sealed partial class KvTransaction
     /// see to it that nobody changes what was read. Null for an ordinary transaction.</summary>
     internal (int Keys, long Bytes)? LargeLimits { get; set; }
 
-    /// <summary>Whether puts may <see cref="GuessAbsent"/>. The owner must then call <see cref="CheckGuessesAsync"/>.
-    /// </summary>
+    /// <summary>Further comparisons of the commit, about keys that the owner knows without reading them.</summary>
+    internal Compare[] Assumed { get; set; } = [];
+
+    /// <summary>Whether puts may <see cref="GuessAbsent"/>. The commit checks that, and
+    /// <see cref="CheckGuessesAsync"/> does so sooner.</summary>
     internal bool MayGuess { get; set; }
 
     /// <summary>The share of a transaction's limits that it has used.</summary>

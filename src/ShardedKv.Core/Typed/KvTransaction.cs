@@ -455,7 +455,7 @@ public sealed partial class KvTransaction
                     ? [own, new Compare(read.Key, new IfRevision(seen))]
                     : new[] { own };
             });
-            return ([.. comparisons], [.. _written.Values.Select(write => write.Request)]);
+            return ([.. Assumed, .. comparisons], [.. _written.Values.Select(write => write.Request)]);
         }
     }
 

@@ -10,11 +10,6 @@ namespace ShardedKv.Persistence.Access;
 /// <summary>Reads the events of one persistence ID.</summary>
 internal static class EventRows
 {
-    private const int PageRowsMax = 1000;
-
-    /// <summary>What the pages after the first should have. A reader holds two of them.</summary>
-    private const int PageBytes = 512 << 10;
-
     /// <summary>Yields the events from <paramref name="from"/> to <paramref name="to"/> inclusive, a page of rows or a
     /// blob at a time. No list is empty.</summary>
     /// <param name="recovered">What a recovery has read. Its events take the place of the first page.</param>
@@ -33,16 +28,14 @@ internal static class EventRows
             yield break;
         }
 
-        // A row's key has its last number, so the row with the last wanted event may lie beyond that number.
-        var limit = (int)Math.Min(PageRowsMax, Math.Min(max, to - from + 1));
-        var scan = new Scan(entity.Events.Between(from)) { Limit = limit };
+        using var pages = new EventPages(store, entity, from, Math.Min(max, to - from + 1));
         var first = FirstPageOf(recovered, entity, from);
-        for (var asked = first is null ? PageAsync(store, entity, scan) : Task.FromResult(first); asked is not null;)
+        for (var asked = first is null ? pages.FirstAsync() : Task.FromResult(first); asked is not null;)
         {
             cancellation.ThrowIfCancellationRequested();
             var page = await asked.ConfigureAwait(false);
             asked = page.Next is { } next && NumberedKeys.NumberOf(next) < to && page.Rows.Length < max
-                ? PageAsync(store, entity, Following(scan, page, next))
+                ? pages.AfterAsync(page, next)
                 : null;
             var events = new List<NumberedEvent>();
             foreach (var stored in page.Rows)
@@ -119,17 +112,6 @@ internal static class EventRows
             : rows.IsEmpty ? null
             : new(rows, rows.Length, rows[^1].Key);
     }
-
-    private static Scan Following(Scan scan, Scanned page, Key next) => scan with
-    {
-        // Copied, because a slice would keep the whole page in memory.
-        After = Key.Of(next.Span.ToArray()),
-        Limit = (int)Math.Clamp(
-            (long)PageBytes * page.Rows.Length / (1 + page.Rows.Sum(row => row.Value.Length)), 1, scan.Limit),
-    };
-
-    private static Task<Scanned> PageAsync(StoreCalls store, EntityKeys entity, Scan scan) =>
-        LargeReads.Shared.RunAsync(store, entity.Partition, () => store.ExpectAsync<Scanned>(scan));
 
     public static NumberedEvent[] Numbered(EventList list, Key key)
     {

@@ -48,7 +48,8 @@ internal sealed class ProjectionKeys(string journal, string name)
     /// <summary>Holds a <see cref="SliceRow"/>.</summary>
     public Key Slice(int slice) => _space.Stored(IsOfRebuild ? 'B' : 'S', [(byte)slice]);
 
-    /// <summary>An empty value that each commit of a slice writes, for those who wait for an event.</summary>
+    /// <summary>Each commit of a slice writes it, for those who wait for an event. It holds a <see cref="SignalRow"/>,
+    /// which is empty for a large event.</summary>
     public Key Signal(int slice) => _space.Watchable('W', [(byte)slice]);
 
     /// <summary>The rows that hold the writes of a large event.</summary>

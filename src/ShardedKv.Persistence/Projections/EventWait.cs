@@ -42,6 +42,10 @@ internal sealed class EventWait(ProjectionRows rows, JournalKeys journal, Entity
 
     public int SliceIn(StoredProjection stored) => ProjectionKeys.SliceOf(entity.Id, stored.Row.Slices);
 
+    /// <summary>Whether a write of the slice's signal shows the end of the wait, which saves a read.</summary>
+    public bool IsEndedBy(KeyChange signal) => _target is var (offset, definition) && signal.Value is { } value
+        && SignalRow.Parser.ParseFrom(value.Span) is var row && row.Definition == definition.Value && row.Offset >= offset;
+
     /// <returns>False too if the projection's row has changed since it was read.</returns>
     public async Task<bool> IsOverAsync(StoredProjection stored)
     {

@@ -60,13 +60,10 @@ internal sealed class ProjectionControl(
             .ConfigureAwait(false);
     });
 
-    /// <summary>Whether the old read model would serve during a rebuild. No grant opens the hidden model, so a login
-    /// without rights on all keys rebuilds in place.</summary>
+    /// <summary>Whether the old read model would serve during a rebuild.</summary>
     public async Task<bool> RebuildsBesideAsync(StoredProjection stored) =>
         ProjectionChanges.CanRebuildBeside(stored.Row, Own?.ToRow() ?? stored.Row)
         && await rows.HasLevelAsync().ConfigureAwait(false)
-        && await Whole.AskAsync(new Get(rows.Keys.HiddenModel("").Keys.Bytes)).ConfigureAwait(false)
-            is not Rejected { Reason: RejectReason.Forbidden }
         && await HasValidOffsetsAsync(stored).ConfigureAwait(false);
 
     public Task CancelRebuildAsync() => ChangeAsync(stored => stored.Row switch

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
@@ -37,13 +38,18 @@ internal sealed class ProjectionWaits(
         var starting = signal.WaitAsync();
         await wait.BeginAsync((await journal.OpenAsync().ConfigureAwait(false)).Interest).ConfigureAwait(false);
         await starting.ConfigureAwait(false);
-        Task? changed = null;
+        Task<ImmutableArray<KeyChange>>? changed = null;
         for (var polled = Task.Delay(Polling.PauseMax / 2, end); !await wait.IsOverAsync(stored).ConfigureAwait(false);)
         {
             // Nothing signals a change of the projection's row, or a commit below the feature level.
             changed ??= signal.WaitAsync();
             var first = await Task.WhenAny(changed, polled).ConfigureAwait(false);
             await first.ConfigureAwait(false);
+            if (first == changed && (await changed.ConfigureAwait(false)).Any(wait.IsEndedBy))
+            {
+                return;
+            }
+
             changed = first == changed ? null : changed;
             if (polled.IsCompleted)
             {

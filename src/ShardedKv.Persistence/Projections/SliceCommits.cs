@@ -24,6 +24,13 @@ internal sealed class SliceCommits(HeldSlice slice)
     /// of waiting for one after the other.</summary>
     private ImmutableArray<Key> _usualKeys = [];
 
+    /// <summary>The slice's row as the last batch has written it. It is null after a conflict. Until then, a batch
+    /// assumes that no other member has interfered, and leaves the check to its commit.</summary>
+    private byte[]? _written;
+
+    /// <summary>Whether the last batch has only added values, so that the commit can check the guesses too.</summary>
+    private bool _hasGuessedRight;
+
     private bool _hasLevel;
 
     /// <summary>The offset that is stored.</summary>
@@ -57,30 +64,44 @@ internal sealed class SliceCommits(HeldSlice slice)
     /// <returns>False if another slice has closed the gate.</returns>
     private async Task<bool> TryCommitAsync(Func<KvTransaction, Task<long>> body, GateRow? gate)
     {
-        var isFirst = true;
+        var (attempts, last, written) = (0, gate is null ? _written : null, (byte[]?)null);
+        _written = null;
         var reached = await _store.TransactAsync(AttemptAsync, slice.Stop).ConfigureAwait(false);
-        Offset = reached ?? Offset;
+        (Offset, _written) = (reached ?? Offset, reached is not null && gate is null ? written : null);
         return reached is not null;
 
         async Task<long?> AttemptAsync(KvTransaction transaction)
         {
+            var assumes = ++attempts == 1 && last is not null;
+            var isFirst = attempts <= (last is null ? 1 : 2);
+            transaction.Assumed = !assumes ? [] :
+            [
+                slice.Rows.Unchanged(slice.Stored),
+                new(_keys.Slice(slice.Number), new IfValue(last)),
+                StoreCalls.Unchanged(_keys.Gate, null),
+            ];
+
             // After a conflict the keys are read singly, because only such reads take turns with other writers.
-            await transaction.ReadAheadAsync(isFirst && gate is null ? _usualKeys : []).ConfigureAwait(false);
-            (transaction.Hidden, transaction.MayGuess, isFirst) = (slice.Hidden, isFirst, false);
+            await transaction.ReadAheadAsync(attempts == 1 && gate is null ? _usualKeys : []).ConfigureAwait(false);
+            (transaction.Hidden, transaction.MayGuess) = (slice.Hidden, isFirst);
             transaction.LargeLimits = gate is null ? null : LargeEvents.Limits;
             long offset;
             try
             {
-                do
+                for (var runs = 1; ; runs++)
                 {
-                    if (!await MayWriteAsync(transaction, gate).ConfigureAwait(false))
+                    if (!assumes && !await MayWriteAsync(transaction, gate).ConfigureAwait(false))
                     {
                         return null;
                     }
 
                     offset = await body(transaction).ConfigureAwait(false);
+                    if ((assumes && _hasGuessedRight) || await transaction.CheckGuessesAsync().ConfigureAwait(false))
+                    {
+                        _hasGuessedRight = runs == 1 && isFirst;
+                        break;
+                    }
                 }
-                while (!await transaction.CheckGuessesAsync().ConfigureAwait(false));
 
                 CheckPrefix(transaction);
             }
@@ -93,7 +114,7 @@ internal sealed class SliceCommits(HeldSlice slice)
 
             await (gate is not null ? _large.PlanAsync(transaction, gate) : MirrorAsync(transaction))
                 .ConfigureAwait(false);
-            Finish(transaction, offset);
+            written = Finish(transaction, offset, isLarge: gate is not null);
             return offset;
         }
     }
@@ -118,17 +139,21 @@ internal sealed class SliceCommits(HeldSlice slice)
             .WriteAsync(transaction, transaction.Writes().Where(write => slice.NameInModel(write.Key) is not null))
         : Task.CompletedTask;
 
-    private void Finish(KvTransaction transaction, long offset)
+    /// <returns>The slice's new row.</returns>
+    private byte[] Finish(KvTransaction transaction, long offset, bool isLarge)
     {
-        var row = new SliceRow { Offset = offset, Version = slice.Projection.Version, ReadsKeptEvents = true };
-        transaction.Write(_keys.Slice(slice.Number), row.ToByteArray());
+        var row = new SliceRow { Offset = offset, Version = slice.Projection.Version, ReadsKeptEvents = true }
+            .ToByteArray();
+        transaction.Write(_keys.Slice(slice.Number), row);
         if (_hasLevel && !_keys.IsOfRebuild)
         {
-            transaction.Write(_keys.Signal(slice.Number), []);
+            var signal = new SignalRow { Offset = offset, Definition = slice.Stored.Revision.Value };
+            transaction.Write(_keys.Signal(slice.Number), isLarge ? [] : signal.ToByteArray());
         }
 
-        Key[] compared = [.. transaction.Comparisons().Select(comparison => comparison.Key)];
+        Key[] compared = [.. transaction.Comparisons().Except(transaction.Assumed).Select(one => one.Key)];
         (_usualKeys, _lastRead) = ([.. compared.Intersect(_lastRead)], compared);
+        return row;
     }
 
     private void CheckPrefix(KvTransaction transaction)

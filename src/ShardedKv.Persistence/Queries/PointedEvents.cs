@@ -9,15 +9,16 @@ namespace ShardedKv.Persistence.Queries;
 /// called with the first and the last offset of a pointer's events that are gone.</param>
 internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<long, long>? missing = null)
 {
-    /// <summary>Well below what a read of many keys allows, in keys and in bytes of values.</summary>
-    private const int RowsAtOnce = 1_000;
+    /// <summary>Well below what a read of many keys allows, in keys and in bytes of values. A few keys less, so
+    /// that a projection can commit a write for each event together with its own rows.</summary>
+    private const int RowsAtOnce = 960;
 
     private const int BytesAtOnce = 2 << 20;
 
     /// <summary>What a reader gets without a turn of the <see cref="ReadBudget"/>.</summary>
     private const int FewRows = 100;
 
-    private const int FewBytes = 32 << 10;
+    private const int FewBytes = ReadBudget.FewBytes;
 
     /// <summary>Yields the events in the order of the pointers, and leaves out those that have been deleted.</summary>
     /// <param name="tag">Only events with this tag are wanted; null for all.</param>
@@ -28,15 +29,34 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<l
     public async IAsyncEnumerable<(List<IndexedEvent> Events, bool IsLast)> PagesAsync(
         List<RowPointer> pointers, string? tag)
     {
-        for (var first = 0; first < pointers.Count;)
+        var (budget, stop) = (ReadBudget.Events, store.Cancellation);
+        Reading? ahead = null;
+        try
         {
-            var (end, isLarge) = (EndOf(first, FewRows, FewBytes), pointers[first].Bytes > FewBytes);
-            using var turn = end < pointers.Count || isLarge
-                ? await ReadBudget.Events.TakeAsync(waits: isLarge, store.Cancellation).ConfigureAwait(false)
-                : null;
-            end = turn is null ? end : EndOf(first, RowsAtOnce, BytesAtOnce);
-            yield return (await ReadSomeAsync(pointers[first..end], tag).ConfigureAwait(false), end == pointers.Count);
-            first = end;
+            for (var first = 0; first < pointers.Count;)
+            {
+                using var page = ahead ?? Begin(
+                    first,
+                    pointers[first].Bytes > FewBytes ? await budget.WaitAsync(stop).ConfigureAwait(false)
+                    : EndOf(first, FewRows, FewBytes) < pointers.Count ? budget.TryTake(stop)
+                    : null);
+                var events = EventsIn(await page.Rows.ConfigureAwait(false), tag);
+                first = page.End;
+
+                // The next page is read while this one is consumed, if the budget has room for it.
+                ahead = first < pointers.Count && budget.TryTake(stop) is { } turn ? Begin(first, turn) : null;
+                yield return (events, first == pointers.Count);
+            }
+        }
+        finally
+        {
+            ahead?.Dispose();
+        }
+
+        Reading Begin(int first, IDisposable? turn)
+        {
+            var end = turn is null ? EndOf(first, FewRows, FewBytes) : EndOf(first, RowsAtOnce, BytesAtOnce);
+            return new(ReadRowsAsync(pointers[first..end]), end, turn);
         }
 
         // A page has at least one row, whatever its size.
@@ -52,7 +72,7 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<l
         }
     }
 
-    private async Task<List<IndexedEvent>> ReadSomeAsync(List<RowPointer> pointers, string? tag)
+    private async Task<List<PointedRow>> ReadRowsAsync(List<RowPointer> pointers)
     {
         var rows = pointers.ConvertAll(pointer => new PointedRow(pointer, keys.Of(pointer.PersistenceId)));
         await FillAsync(rows, row => row.Entity.Events[row.Pointer.LastSequenceNr]).ConfigureAwait(false);
@@ -64,7 +84,12 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<l
                 row => row.Entity.Kept(row.Pointer.Stamp, row.Pointer.LastSequenceNr)).ConfigureAwait(false);
         }
 
-        var events = new List<IndexedEvent>(pointers.Count);
+        return rows;
+    }
+
+    private List<IndexedEvent> EventsIn(List<PointedRow> rows, string? tag)
+    {
+        var events = new List<IndexedEvent>(rows.Count);
         foreach (var row in rows)
         {
             var pointer = row.Pointer;
@@ -100,6 +125,17 @@ internal sealed class PointedEvents(StoreCalls store, JournalKeys keys, Action<l
                     .ConfigureAwait(false);
                 wanted.Events = events.Length > wanted.Events.Length ? events : wanted.Events;
             }
+        }
+    }
+
+    /// <param name="End">The place of the first pointer after the page.</param>
+    private sealed record Reading(Task<List<PointedRow>> Rows, int End, IDisposable? Turn) : IDisposable
+    {
+        /// <summary>A consumer that stops early does not need this page, and so not its failure either.</summary>
+        public void Dispose()
+        {
+            Turn?.Dispose();
+            _ = Rows.ContinueWith(static read => read.Exception, TaskScheduler.Default);
         }
     }
 

@@ -193,8 +193,7 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
         {
             for (Scan? scan = new(list.Between(after + 1, last)); scan is not null;)
             {
-                using var turn = await ReadBudget.Pointers.TakeAsync(waits: false, store.Cancellation)
-                    .ConfigureAwait(false);
+                using var turn = ReadBudget.Pointers.TryTake(store.Cancellation);
                 (var pointers, after, scan) = await ReadPointersAsync(
                     scan with { Limit = turn is null ? FewPages : PagesAtOnce }, after).ConfigureAwait(false);
                 if (pointers.Count > 0)
@@ -208,19 +207,31 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
                 yield break;
             }
 
-            await changed.WaitAsync().ConfigureAwait(false);
+            // While the reader keeps up, the watch brings the pages, which saves a listing.
+            while (await changed.WaitAsync().ConfigureAwait(false) is { Length: > 0 and <= FewPages } pages
+                && pages.All(page => page.Value is not null))
+            {
+                var pointers = PointersIn(pages.Select(page => page.Value!.Value), after);
+                after = Math.Max(after, pages.Max(page => NumberedKeys.NumberOf(page.Key)));
+                if (pointers.Count > 0)
+                {
+                    yield return pointers;
+                }
+            }
         }
     }
+
+    private static List<RowPointer> PointersIn(IEnumerable<ReadOnlyMemory<byte>> pages, long after) =>
+        [.. pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Span).Pointers).Where(one => one.LastOffset > after)];
 
     /// <returns>The pointers, the number of the last page that was read, and the scan of the following pages.</returns>
     private async Task<(List<RowPointer> Pointers, long After, Scan? Next)> ReadPointersAsync(Scan scan, long after)
     {
         var read = await store.ExpectAsync<Scanned>(scan).ConfigureAwait(false);
-        var pointers = read.Rows.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers);
 
         // The key is copied, because a slice would keep the whole reply in memory.
         return (
-            [.. pointers.Where(pointer => pointer.LastOffset > after)],
+            PointersIn(read.Rows.Select(page => page.Value), after),
             read.Rows is [.., var newest] ? NumberedKeys.NumberOf(newest.Key) : after,
             read.Next is { } next ? scan with { After = Key.Of(next.Span.ToArray()) } : null);
     }

@@ -1,14 +1,17 @@
 using System.Diagnostics;
 
-namespace ShardedKv.Persistence.Queries;
+namespace ShardedKv.Persistence.Access;
 
-/// <summary>Bounds the memory of all queries and projections of a process. Only a reader with a turn reads a large
-/// page, and it keeps the turn until that page is consumed. The others read small pages. The class is thread-safe.
-/// </summary>
+/// <summary>Bounds the memory of all recoveries, queries and projections of a process. Only a reader with a turn reads
+/// a large page, and it keeps the turn until that page is consumed. The others read small pages. The class is
+/// thread-safe.</summary>
 /// <remarks>A consumer can stall for any time, so nobody may depend on getting a turn. A reader waits for one only if
 /// its next row is large by itself, and only while turns are being passed on.</remarks>
 internal sealed class ReadBudget(int turns, TimeSpan stallsAfter) : IDisposable
 {
+    /// <summary>The size of a page of events that needs no turn.</summary>
+    public const int FewBytes = 32 << 10;
+
     /// <summary>The objects of a page, and the transaction that a handler makes of it, take several times its bytes.
     /// </summary>
     private const long HeapBytesPerTurn = 64L << 20;
@@ -27,23 +30,22 @@ internal sealed class ReadBudget(int turns, TimeSpan stallsAfter) : IDisposable
 
     /// <param name="stop">It also ends the turn, in case the reader is never disposed.</param>
     /// <returns>Null if there is no turn now.</returns>
-    public async ValueTask<IDisposable?> TakeAsync(bool waits, CancellationToken stop)
-    {
-        while (true)
-        {
-            var left = stallsAfter - Stopwatch.GetElapsedTime(Volatile.Read(ref _passedAt));
-            waits &= left > TimeSpan.Zero;
-            if (await _turns.WaitAsync(waits ? left : TimeSpan.Zero, stop).ConfigureAwait(false))
-            {
-                Volatile.Write(ref _passedAt, Stopwatch.GetTimestamp());
-                return new Turn(_turns, stop);
-            }
+    public IDisposable? TryTake(CancellationToken stop) => _turns.Wait(0, stop) ? Taken(stop) : null;
 
-            if (!waits)
+    /// <summary>Waits for a turn while turns are being passed on.</summary>
+    /// <inheritdoc cref="TryTake" path="/param"/>
+    /// <returns>Null if their holders have stalled.</returns>
+    public async ValueTask<IDisposable?> WaitAsync(CancellationToken stop)
+    {
+        while (stallsAfter - Stopwatch.GetElapsedTime(Volatile.Read(ref _passedAt)) is { Ticks: > 0 } left)
+        {
+            if (await _turns.WaitAsync(left, stop).ConfigureAwait(false))
             {
-                return null;
+                return Taken(stop);
             }
         }
+
+        return TryTake(stop);
     }
 
     public void Dispose() => _turns.Dispose();
@@ -51,6 +53,12 @@ internal sealed class ReadBudget(int turns, TimeSpan stallsAfter) : IDisposable
     private static ReadBudget OfHeap() => new(
         (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapBytesPerTurn, 1, TurnsMax),
         TimeSpan.FromSeconds(5));
+
+    private Turn Taken(CancellationToken stop)
+    {
+        Volatile.Write(ref _passedAt, Stopwatch.GetTimestamp());
+        return new(_turns, stop);
+    }
 
     private sealed class Turn : IDisposable
     {
