@@ -26,8 +26,13 @@ internal static class ModelWork
     /// <param name="catchUp">Returns the number of values in the read model.</param>
     public static async Task<LoadResult> TimeAsync(LoadOrder order, Func<Task<long>> catchUp)
     {
+        if (order.Time < TimeSpan.FromSeconds(1))
+        {
+            return new(0, 0, 0, 0);
+        }
+
         var began = Stopwatch.GetTimestamp();
-        var values = order.Time < TimeSpan.FromSeconds(1) ? Backlog : await catchUp();
+        var values = await catchUp();
         return new(Backlog, Backlog / Stopwatch.GetElapsedTime(began).TotalSeconds, 0, Math.Abs(Backlog - values));
     }
 }
