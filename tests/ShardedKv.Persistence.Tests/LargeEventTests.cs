@@ -164,6 +164,34 @@ public sealed class LargeEventTests : ProjectionSpec
         Assert.Contains("'1' has the same field as '2'", (await FailureAsync()).Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_reminders_of_a_batch_share_their_reads_and_see_the_stored_ones()
+    {
+        var gets = 0;
+        Start(store: new LevelStore(Store) { After = request => Task.FromResult(request is Get && ++gets > 0) });
+        var queue = new KvReminders(System, "q");
+        await WriteAsync("set", 1, 900);
+        await WriteAsync("cancel", 1, 899);
+        Projections.Start(Log(async (envelope, transaction) =>
+        {
+            var name = $"{envelope.SequenceNr}";
+            if (envelope.PersistenceId == "set")
+            {
+                await queue.SetInAsync(transaction, name, "m", KvSchedule.After(TimeSpan.FromDays(1)));
+            }
+            else if (await queue.CancelInAsync(transaction, name))
+            {
+                transaction.Put("log/cancelled", await transaction.GetAsync<int>("log/cancelled") + 1);
+            }
+        }));
+
+        await Projections.WaitForEventAsync("log", "cancel", 899, Patience);
+
+        Assert.InRange(gets, 0, 900);
+        Assert.Equal("900", (await queue.ListAsync().SingleAsync()).Name);
+        Assert.Equal(899, await Store.GetAsync<int>("log/cancelled"));
+    }
+
     private static Task CountAsync(EventEnvelope envelope, KvTransaction transaction) =>
         RaiseAsync(transaction, isLarge: envelope.SequenceNr % 5 == 3);
 

@@ -50,7 +50,7 @@ public sealed partial class KvTransaction
     /// <summary>Further comparisons of the commit, about keys that the owner knows without reading them.</summary>
     internal Compare[] Assumed { get; set; } = [];
 
-    /// <summary>Whether puts may <see cref="GuessAbsent"/>. The commit checks that, and
+    /// <summary>Whether puts and reminders may <see cref="GuessAbsent"/>. The commit checks that, and
     /// <see cref="CheckGuessesAsync"/> does so sooner.</summary>
     internal bool MayGuess { get; set; }
 

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Formats;
 
@@ -89,8 +90,10 @@ internal sealed class ReminderChange(KvTransaction transaction, ReminderKeys key
 
     private async Task<ReminderState> ReadAsync(string rowName)
     {
-        await Task.WhenAll(transaction.GetAsync(keys.Waiting(rowName)), transaction.GetAsync(keys.Failed(rowName)))
-            .ConfigureAwait(false);
+        // The reminders of a projection's batch are then read with one request, and not one after another.
+        Key[] rows = [keys.Waiting(rowName), keys.Failed(rowName)];
+        Array.ForEach(rows, transaction.GuessAbsent);
+        await Task.WhenAll(rows.Select(transaction.GetAsync)).ConfigureAwait(false);
         return Recall(rowName);
     }
 
