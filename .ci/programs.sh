@@ -39,7 +39,7 @@ need_from_conda_forge() {
   micromamba create -y -q -p "$cache/$1" -c conda-forge "$1" > /dev/null
 }
 
-# use_last_release [with-shop]: has the tests of upgrades begin with the last release's skv, and with its shop. A
+# use_last_release: has the tests of upgrades begin with the last release's skv, and with its shop. A
 # release never changes, so its build is kept.
 use_last_release() {
   source tests/upgrades/older.sh
@@ -52,7 +52,7 @@ use_last_release() {
   fi
 
   [ -e "$kept/skv" ] || build_release "$release" src/ShardedKv.Cli "$kept"
-  [ -e "$kept/shop/Shop.dll" ] || [ "${1:-}" != with-shop ] || build_release "$release" tests/samples/Shop "$kept/shop"
+  [ -e "$kept/shop/Shop.dll" ] || build_release "$release" tests/samples/Shop "$kept/shop"
   export SKV_OLDER_PROGRAM=$kept/skv SKV_OLDER_SHOP=$kept/shop
 }
 

@@ -27,6 +27,9 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
 
     public int Instances { get; init; } = Count;
 
+    /// <summary>The shop that is being replaced, to which a load balancer sends nobody.</summary>
+    public int? Replaced { get; private set; }
+
     private IEnumerable<int> Hosts => Enumerable.Range(0, Instances);
 
     /// <summary>Starts all shops, and waits until they are healthy.</summary>
@@ -37,11 +40,14 @@ internal sealed class TestShops(string disks, params string[] settings) : IDispo
     {
         foreach (var host in Hosts)
         {
+            Replaced = host;
             Signals.Send(_running[host].Id, Signals.Terminate);
             await UntilAsync($"shop {host} has stopped", () => Task.FromResult(_running[host].HasExited));
             _running[host].Dispose();
             await StartAsync(host, build);
         }
+
+        Replaced = null;
     }
 
     public void Kill()

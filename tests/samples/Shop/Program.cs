@@ -34,7 +34,7 @@ builder.Services.AddAkka("shop", akka => akka
         .Add<Order>("order-snapshot")
         .Add<ExpireOrder>("expire-order"))
     .WithProjection(SalesProjection.Of(settings.GetValue("SalesVersion", 2)))
-    .WithProjection(PlacedOrders.ProjectionIn)
+    .WithProjection(system => PlacedOrders.ProjectionIn(system, settings.GetValue("BillingVersion", 0)))
     .WithCollection(PlacedOrders.All)
     .WithReminders<OrderActor>(PlacedOrders.Reminders)
     .WithShardRegionNearStore<OrderActor>(

@@ -14,18 +14,20 @@ public static class PlacedOrders
 
     public static readonly KvCollection<Billing> All = new("{billing}/orders", ByCustomer);
 
-    public static KvProjection ProjectionIn(ActorSystem system)
+    /// <param name="version">Version 1 lists the deadlines in whole seconds.</param>
+    public static KvProjection ProjectionIn(ActorSystem system, int version)
     {
         var reminders = KvReminders.Get(system, Reminders);
         return new("billing", OrderActor.BillingTag, async (envelope, transaction) =>
         {
             var billing = (Billing)envelope.Event;
             var (id, deadline) = (billing.OrderId, KvSchedule.At(billing.PayBy));
-            await All.PutAsync(transaction, id, billing);
+            var rounded = DateTimeOffset.FromUnixTimeSeconds(billing.PayBy.ToUnixTimeSeconds());
+            await All.PutAsync(transaction, id, version == 0 ? billing : billing with { PayBy = rounded });
             await (billing.IsOpen()
                 ? reminders.SetInAsync(transaction, id, new ExpireOrder(id), deadline)
                 : reminders.CancelInAsync(transaction, id));
         })
-        { ReadModelPrefix = "{billing}/" };
+        { ReadModelPrefix = "{billing}/", Version = version };
     }
 }
