@@ -19,7 +19,7 @@ public sealed class ClusterPageTests(BackedUpCluster console)
         await Expect(page.Main.Locator("h1")).ToHaveTextAsync("Node n2");
         await Expect(page.Main).ToContainTextAsync(new Regex(@"Uptime\d+ (second|minute).*Memory[\d.]+ [MG]iB"));
         await Expect(page.Main.GetByRole(AriaRole.Img).First)
-            .ToHaveTextAsync(new Regex(@"^\S+/s\S+/s0(\d\d:\d\d:\d\d){3}$"));
+            .ToHaveTextAsync(new Regex(@"^\S+/s\S+/s0(\d\d:\d\d:\d\d UTC){3}$"));
         await Expect(page.Row("g1")).ToContainTextAsync(new Regex("leader|follower"));
         await Expect(page.Row("node.name")).ToContainTextAsync("n2");
         await Expect(page.Row("balance.enabled")).ToHaveCountAsync(0);
@@ -116,6 +116,20 @@ public sealed class ClusterPageTests(BackedUpCluster console)
         var manifest = Directory.GetFiles(Path.Combine(console.Target, "points"), "*", SearchOption.AllDirectories)[0];
         await Expect(page.Region("Restore points")).ToContainTextAsync(Path.GetFileName(manifest).Split('.')[0]);
         await Expect(page.Main).ToContainTextAsync("Interval1 hourKept for7 daysEncryptedno");
+    }
+
+    [SkippableFact]
+    public async Task A_restore_point_is_taken_and_its_time_has_a_zone()
+    {
+        await using var page = await console.OpenAsync("n2", "#backups");
+
+        await page.Button("Take a restore point…").ClickAsync();
+        var answer = await page.Page.RunAndWaitForResponseAsync(
+            () => page.Button("Take").ClickAsync(), "**/v1/restore-points");
+
+        Assert.Equal(200, answer.Status);
+        await Expect(page.Dialog).ToHaveCountAsync(0);
+        await Expect(page.Region("Restore points")).ToContainTextAsync(" UTC");
     }
 
     [SkippableFact]

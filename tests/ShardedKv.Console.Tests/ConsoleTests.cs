@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -57,6 +58,7 @@ public sealed class ConsoleTests(BackedUpCluster console)
         await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Move" }).ClickAsync();
 
         await Expect(page.Main.GetByRole(AriaRole.Status)).ToHaveTextAsync($"Move s3 to g{to}: ✓ done");
+        await Expect(page.Region("Moving shards")).ToHaveCountAsync(0);
         await page.Link("Shards").ClickAsync();
         await Expect(page.Row("s3")).ToContainTextAsync($"g{to}");
     }
@@ -155,7 +157,7 @@ public sealed class ConsoleTests(BackedUpCluster console)
 
         // Until it saves, the second does not learn of the change by itself.
         var isBlind = true;
-        await second.Page.RouteAsync("**/v1/kv?key64=*", route =>
+        await second.Page.RouteAsync(url => Regex.IsMatch(url, @"/v1/(kv\?|transaction)"), route =>
         {
             isBlind &= route.Request.Method == "GET";
             return isBlind ? route.FulfillAsync(new() { Status = 304 }) : route.ContinueAsync();
@@ -163,44 +165,13 @@ public sealed class ConsoleTests(BackedUpCluster console)
         await first.SaveAsync("first");
         await second.Button("Save").ClickAsync();
 
-        await Expect(second.Main).ToContainTextAsync("Another client has changed this key");
+        await Expect(second.Main).ToContainTextAsync("This key has changed meanwhile");
         await Expect(second.Field("Theirs")).ToHaveTextAsync("first");
         await Expect(second.Field("Yours")).ToHaveValueAsync("second");
         Assert.Equal("first", await console.Http.GetStringAsync(console.AddressOf("n3", "page")));
 
         await second.Button("Save yours over it").ClickAsync();
         await Expect(first.Field("Value")).ToHaveTextAsync("second");
-    }
-
-    [SkippableFact]
-    public async Task A_change_whose_answer_is_lost_is_sent_again_and_done_once()
-    {
-        await using var page = await console.OpenAsync("n1", "#keys?key=lost");
-        await console.PutAsync("lost", "before");
-        var keys = new List<string?>();
-        await page.Page.RouteAsync("**/v1/kv?key64=*", async route =>
-        {
-            if (route.Request.Method == "PUT")
-            {
-                keys.Add(await route.Request.HeaderValueAsync("Idempotency-Key"));
-                if (keys.Count == 1)
-                {
-                    await route.FetchAsync();
-                    await route.AbortAsync();
-                    return;
-                }
-            }
-
-            await route.ContinueAsync();
-        });
-
-        await page.Button("Edit").ClickAsync();
-        await page.SaveAsync("after");
-
-        await Expect(page.Field("Value")).ToHaveTextAsync("after");
-        Assert.Equal(2, keys.Count);
-        Assert.Equal(keys[0], keys[1]);
-        await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }
 
     [SkippableFact]

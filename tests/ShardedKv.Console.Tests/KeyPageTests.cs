@@ -50,8 +50,9 @@ public sealed class KeyPageTests(BackedUpCluster console)
         await Expect(page.Button("Edit")).ToBeFocusedAsync();
         await page.Button("Expiry…").ClickAsync();
         await Expect(page.Field("after")).ToBeCheckedAsync();
-        await Expect(page.Field("Time")).ToHaveValueAsync("50");
-        await Expect(page.Field("Unit")).ToHaveValueAsync("h");
+        await page.Button("Set").ClickAsync();
+        await Expect(page.Dialog).ToContainTextAsync("Enter a time");
+        await Expect(page.Dialog).ToContainTextAsync("It now expires in 2 days.");
     }
 
     [SkippableFact]

@@ -141,6 +141,25 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     }
 
     [SkippableFact]
+    public async Task A_warning_shows_in_the_header_and_leads_to_its_page()
+    {
+        await using var page = await console.OpenAsync("n1");
+        var status = JsonNode.Parse(await console.Http.GetStringAsync(new Uri($"{page.Node}v1/status")))!;
+        status["health"] = JsonNode.Parse(
+            """
+            {"verdict": "healthy", "summary": "all is served", "findings":
+            [{"code": "projection-failing", "severity": "warning", "text": "one fails", "remedy": "Run `skv jobs`."}]}
+            """);
+
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+
+        await Expect(page.Page.GetByRole(AriaRole.Banner)).ToContainTextAsync("! Healthy, 1 warning");
+        await Expect(page.Main.GetByRole(AriaRole.Code)).ToHaveTextAsync("skv jobs");
+        await page.Link("Open Jobs").ClickAsync();
+        await Expect(page.Main.Locator("h1")).ToHaveTextAsync("Jobs");
+    }
+
+    [SkippableFact]
     public async Task A_pending_drain_says_what_it_waits_for_and_can_be_cancelled_unlike_a_replacement()
     {
         await using var page = await console.OpenAsync("n1");

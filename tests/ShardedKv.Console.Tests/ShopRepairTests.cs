@@ -149,6 +149,48 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await page.SaysAsync("Events 11 to 13 of 13");
     }
 
+    [SkippableFact]
+    public async Task A_draft_an_addition_and_a_late_question_change_nothing_that_was_not_seen()
+    {
+        console.NeedBrowser();
+        using var shop = new RunningShop();
+        await OrderAsync(shop);
+        await using var page = await console.OpenAsync(shop.Store, "#collection?name={billing}/orders&id=41");
+        await page.Button("Edit…").ClickAsync();
+        var editor = page.Dialog.Locator("textarea");
+        var edited = (await editor.InputValueAsync()).Replace("dave miller", "mallory", StringComparison.Ordinal);
+        await editor.FillAsync(edited);
+        await page.Button("Cancel").ClickAsync();
+        await shop.UntilAsync("POST orders/41/payment");
+        await page.SaysAsync("\"isPaid\": true");
+
+        await page.Button("Edit…").ClickAsync();
+        await Expect(page.Dialog).ToContainTextAsync("The value has changed since");
+        await page.Button("Continue").ClickAsync();
+        await Expect(page.Dialog).ToContainTextAsync("has changed since revision");
+        await page.Button("Discard it").ClickAsync();
+        await page.Button("Cancel").ClickAsync();
+
+        var (asked, mayAnswer) = (0, new TaskCompletionSource());
+        await page.Page.RouteAsync("**/v1/values/delete*", async route =>
+        {
+            asked++;
+            await mayAnswer.Task;
+            await route.ContinueAsync();
+        });
+        await page.Button("Delete…").DblClickAsync();
+        await page.Link("Collection {billing}/orders").ClickAsync();
+        await page.Page.RunAndWaitForRequestFinishedAsync(
+            () => Task.FromResult(mayAnswer.TrySetResult()), new() { Predicate = one => one.Method == "POST" });
+
+        await page.Button("Add a value…").ClickAsync();
+        await page.Dialog.GetByLabel("ID", new() { Exact = true }).FillAsync("41");
+        await editor.FillAsync(edited);
+        await page.Button("Continue").ClickAsync();
+        await Expect(page.Dialog).ToContainTextAsync("A value with this ID exists");
+        Assert.Equal(1, asked);
+    }
+
     private static async Task OrderAsync(RunningShop shop)
     {
         await shop.UntilAsync("GET health", "Healthy");

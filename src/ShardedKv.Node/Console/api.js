@@ -33,6 +33,9 @@ export class Problem extends Error {
   }
 }
 
+const noAnswer = () =>
+  new Problem({ title: 'The node does not answer', detail: 'Wait until it is back, or open the console of another node.' });
+
 /**
  * @param {string} path Below /v1/.
  * @param {RequestInit & {timeoutMs?: number}} [options]
@@ -46,7 +49,7 @@ export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
   try {
     response = await fetch(`../v1/${path}`, { cache: 'no-store', redirect: 'error', signal: AbortSignal.timeout(timeoutMs), ...options });
   } catch {
-    throw new Problem({ title: 'The node does not answer', detail: 'Wait until it is back, or open the console of another node.' });
+    throw noAnswer();
   }
 
   if (response.ok || response.status === 304) {
@@ -70,36 +73,40 @@ export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
 /** @param {string} path @param {Record<string, unknown>} [query] @returns {Promise<any>} The JSON of a GET. */
 export const read = async (path, query = {}) => (await ask(`${path}?${queryOf(query)}`.replace(/\?$/, ''))).json();
 
-/** A new name for a write, under which it is done once, however often it is sent. crypto.randomUUID is missing on pages that come by plain HTTP. */
+/** crypto.randomUUID is missing on pages that come by plain HTTP. */
 export const newIdempotencyKey = () => 'console-' + Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');
 
 /**
- * Sends a write until its outcome is known, or for half a minute.
- * @param {string} path
- * @param {RequestInit & {timeoutMs?: number}} options
- * @param {(problem: Problem) => void} [onRetry] Hears why it is sent again.
+ * Posts JSON until the outcome is known, for at most half a minute.
+ * @param {string} path @param {object} json
+ * @param {AbortSignal} gone The user has cancelled. If the write may have been applied, the page says so.
+ * @param {string} [key] The Idempotency-Key.
  */
-export async function write(path, options, onRetry) {
-  const headers = { 'Idempotency-Key': newIdempotencyKey(), ...options.headers };
+export async function write(path, json, gone, key = newIdempotencyKey()) {
+  const options = { method: 'POST', headers: { 'Idempotency-Key': key }, body: JSON.stringify(json) };
   const end = Date.now() + 30_000;
-  let mayBeApplied = false;
-  for (;;) {
+  for (let mayBeApplied = false; ;) {
     try {
-      return await ask(path, { ...options, headers });
+      const signal = AbortSignal.any([gone, AbortSignal.timeout(15_000)]);
+      return await (await ask(path, { ...options, signal })).json().catch(() => Promise.reject(noAnswer()));
     } catch (problem) {
-      if (mayBeApplied && (problem.isDenied || problem.status === 429)) {
-        problem.mayBeApplied = true;
-        problem.title = 'The change may or may not have been applied';
-        problem.detail = `The first attempt got no answer, and its retry was refused: ${problem.detail}`;
-      }
-
       mayBeApplied ||= problem.status === 0 || problem.status === 504;
-      if (!problem.maySendAgain || Date.now() > end) {
-        throw problem;
+      const goesOn = problem.maySendAgain && Date.now() < end;
+      if (goesOn && !gone.aborted) {
+        await new Promise(resolve => setTimeout(resolve, 1000));
       }
 
-      onRetry?.(problem);
-      await new Promise(resolve => setTimeout(resolve, 1000));
+      if (mayBeApplied && gone.aborted) {
+        dispatchEvent(new Event('unsure'));
+      }
+
+      if (gone.aborted || !goesOn) {
+        throw !mayBeApplied || !(problem.maySendAgain || problem.isDenied) ? problem : Object.assign(problem, {
+          mayBeApplied,
+          title: 'The change may or may not have been applied',
+          detail: `An attempt got no answer, and the last one has failed: ${problem.detail}`,
+        });
+      }
     }
   }
 }

@@ -1,12 +1,14 @@
 /** Whether the cluster is backed up on a schedule, and how well that works. */
 
-import { read } from './api.js';
+import { ask, read } from './api.js';
+import { may } from './caller.js';
 import { cluster } from './cluster.js';
+import { openDialog } from './dialog.js';
 import { h, show } from './dom.js';
 import { isServed } from './judge.js';
 import { linked, nodeLink } from './links.js';
-import { facts, hint, section, table } from './parts.js';
-import { drawRemote, remote } from './remote.js';
+import { actions, button, facts, hint, section, table } from './parts.js';
+import { drawRemote, readAllAgain, remote } from './remote.js';
 import { signOf } from './signs.js';
 import { visibleLine } from './visible.js';
 import { counted, dateTime, size, some, span, unknown } from './words.js';
@@ -65,6 +67,7 @@ function scheduleOf(backups) {
       ['Kept for', span(backups.keepForMs)],
       ['Encrypted', backups.encrypted ? 'yes' : 'no'],
     ]),
+    may('backup') && actions(button('Take a restore point…', askToTake)),
     section('failure', 'Last failure',
       lastFailure ? failureOf(backups) : hint('No node that answers has had a failure since it started.'),
       missingNodes.length > 0 && hint(linked(`The failures of ${some(missingNodes)} are unknown.`))),
@@ -80,10 +83,16 @@ function scheduleOf(backups) {
       pointCount > points.length && hint(`These are the newest ${points.length} of ${counted(pointCount, 'point')}. `,
         h('code', null, 'skv backups --all --from TARGET'), ' lists all.'),
       hint('The keys include the events of persistent actors, and each part of a large value.'),
-      hint(h('code', null, 'skv restore --check --from TARGET'), ' verifies the newest point, and ',
-        h('code', null, 'skv backups take'), ' takes one now.')),
+      hint(h('code', null, 'skv restore --check --from TARGET'), ' verifies the newest point.')),
   ];
 }
+
+const askToTake = () => openDialog({
+  title: 'Take a restore point now?',
+  content: h('p', null, 'The cluster keeps serving. Once the work has begun, it goes on if you leave.'),
+  action: 'Take',
+  act: () => ask('restore-points', { method: 'POST', timeoutMs: 86400e3 }).then(readAllAgain),
+});
 
 const nodesWarning = () => cluster.status?.nodes.find(node => node.backupWarning)?.backupWarning;
 

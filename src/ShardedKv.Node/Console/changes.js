@@ -4,7 +4,7 @@ import { newIdempotencyKey, write } from './api.js';
 import { cluster } from './cluster.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { readOnlyIn, whyNoDrain } from './judge.js';
+import { readOnlyIn } from './judge.js';
 import { goTo } from './route.js';
 import { counted, size } from './words.js';
 
@@ -16,20 +16,19 @@ export let lastAsked = null;
  * @param {(form: HTMLFormElement) => object} bodyOf
  */
 function open(kind, title, action, content, bodyOf) {
-  // One name for one question: pressed again after an unknown outcome, the button asks for the same change and not for a second one.
+  // Pressed again after an unknown outcome, the button asks for the same change.
   let asked = { text: '', key: '' };
   openDialog({
     title,
     content,
     action,
     dismissal: kind === 'cancel' ? 'Let it go on' : undefined,
-    act: async (form, say) => {
-      const text = JSON.stringify(bodyOf(form));
+    act: async (form, say, gone) => {
+      const body = bodyOf(form);
+      const text = JSON.stringify(body);
       asked = text === asked.text ? asked : { text, key: newIdempotencyKey() };
-      const options = { method: 'POST', headers: { 'Idempotency-Key': asked.key }, body: text };
-      const response = await write(`controller/${kind}?timeout=1s`, options,
-        problem => say(`${problem.title}. Retrying; the change is applied only once …`));
-      lastAsked = kind === 'cancel' ? bodyOf(form).operation : (await response.json()).operation;
+      const { operation } = await write(`controller/${kind}?timeout=1s`, body, gone, asked.key);
+      lastAsked = body.operation ?? operation;
       goTo('#operations');
     },
   });
@@ -106,10 +105,8 @@ export function askToLeave() {
 
 export function askToDrain() {
   const nodes = cluster.status.nodes.filter(node => !node.isDraining && !node.isDrained);
-  const obstacle = whyNoDrain(cluster.status, nodes.every(node => node.reachable || node.isReadOnly) ? 1 : 0);
   const readOnly = readOnlyIn(cluster.status).map(node => node.name);
   open('drain', 'Drain nodes', 'Drain', [
-    obstacle && warning(obstacle),
     readOnly.length > 0 && h('p', null,
       `Read-only nodes (${readOnly.join(', ')}) need no other node, and leave at once.`),
     h('fieldset', null, h('legend', null, 'Which?'),
@@ -117,7 +114,7 @@ export function askToDrain() {
     h('p', null, 'Their data moves to other nodes. These nodes then leave the cluster and can be stopped.'),
     warning('A drain can be cancelled until it has finished. ',
       'To bring a node back after that, stop it, empty its data directory and start it again. ',
-      'Enough nodes must remain to hold all copies of each group.'),
+      'If too few nodes remain, groups keep fewer copies.'),
   ], form => ({ nodes: need(chosen(form, 'node'), 'at least one node') }));
 }
 

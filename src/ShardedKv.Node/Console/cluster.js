@@ -6,7 +6,9 @@ import { isServed } from './judge.js';
 
 /** Together less than 2 s: as long as a node that does not answer may go unnoticed. */
 const pollMs = 700;
-const patienceMs = 900;
+const patienceMinMs = 900;
+/** It grows on a slow connection. */
+let patienceMs = patienceMinMs;
 /** About ten minutes. */
 const historyMax = 860;
 
@@ -68,6 +70,7 @@ async function look() {
     cluster.problem = problem;
   }
 
+  patienceMs = Math.min(5000, Math.max(patienceMinMs, Math.round(2 * (performance.now() - began))));
   const sample = { at: Date.now(), ...!cluster.problem && loadsIn(cluster.status) };
   cluster.history = [...cluster.history, sample].slice(-historyMax);
   listeners.forEach(listener => listener());

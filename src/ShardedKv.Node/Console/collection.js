@@ -2,7 +2,7 @@
 
 import { read } from './api.js';
 import { mayUse } from './caller.js';
-import { countOf, refreshMs } from './data.js';
+import { countedAt, countOf, refreshMs } from './data.js';
 import { h, show } from './dom.js';
 import { actions, button, column, facts, hint, section, table } from './parts.js';
 import { drawRemote, remote } from './remote.js';
@@ -35,7 +35,8 @@ export function showCollection(target, query) {
     drawRemote(page, 'The collection', ({ items: [item] }) => !item?.indexes
       ? [hint('The store has no such collection, or you may not read it.'), actions(restoring)]
       : [
-        facts([['Values', countOf(item.count)], ['Size', size(item.bytes)], ['Layout', item.layout]]),
+        facts([['Values', countOf(item.count)], ['Size', size(item.bytes)], ['Counted at', countedAt(item)],
+          ['Layout', item.layout]]),
         item.problem && h('p', { key: 'problem', class: 'caution' }, visibleLine(item.problem)),
         item.indexes.some(index => index.problem) && h('p', { key: 'indexes', class: 'caution' },
           "An index has a problem, so the application's lookups may fail. The list of indexes below says why."),

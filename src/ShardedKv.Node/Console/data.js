@@ -10,7 +10,7 @@ import { repairNews } from './repairs.js';
 import { goTo, hashOf } from './route.js';
 import { importButton, restoreButton } from './transfers.js';
 import { visibleName } from './visible.js';
-import { size } from './words.js';
+import { dateTime, size, unknown } from './words.js';
 
 const pageRows = 100;
 
@@ -18,6 +18,8 @@ const pageRows = 100;
 export const refreshMs = page => page?.items.some(item => item.measuring && !item.measuredAt) ? 500 : 5000;
 
 export const countOf = count => count?.toLocaleString('en') ?? 'counting …';
+
+export const countedAt = ({ measuredAt }) => measuredAt ? dateTime(measuredAt) : unknown;
 
 /** @param {Element} target @param {URLSearchParams} query */
 export function showData(target, query) {
@@ -50,6 +52,7 @@ function sectionsOf(items) {
       ['Name', ({ name }) => h('a', { href: linkOf(name) }, visibleName(name)), 'text'],
       column('Size', item => size(item.bytes), 'number'),
       ...columns,
+      column('Counted at', countedAt),
     ])));
   const projections = of('journal')
     .flatMap(item => item.projections?.map(one => ({ ...one, journal: item.name })) ?? []);

@@ -12,6 +12,7 @@ import { visibleLine, visibleName } from './visible.js';
 import { dateTime, span } from './words.js';
 
 const reminderRows = 20;
+const reminderRowsMax = 100;
 const refreshMs = 5000;
 /** A reminder is overdue until its receiver has replied, so a short time means nothing. */
 const overdueMsMax = 10_000;
@@ -20,6 +21,12 @@ const overdueMsMax = 10_000;
 export function showJobs(target, query) {
   const [journal, prefix, name] =
     [query.get('journal') || usualJournal(), query.get('prefix') ?? '', query.get('name') ?? ''];
+  const limit = Number(query.get('rows') ?? reminderRows);
+  const more = limit < reminderRowsMax
+    ? h('a', { href: hashOf('jobs', { ...Object.fromEntries(query), rows: reminderRowsMax }) }, 'Show more')
+    : 'Search by name for the others.';
+  const cutNote = ({ waiting, failed }) =>
+    Math.max(waiting.length, failed.length) === limit && hint(`These are the first ${limit}. `, more);
   const section = (path, values, draw) => h('div', { key: path }, drawRemote(
     remote(path, `${query}`, () => read(path, { ...values, after: query.get(path), timeout: '3s' }), refreshMs),
     `The ${path}`,
@@ -40,8 +47,8 @@ export function showJobs(target, query) {
     ],
     mayUse('read', 'queue') && [
       h('h2', { key: 'second' }, 'Reminders'),
-      section('reminders', { prefix, name, limit: reminderRows }, ({ queues }) =>
-        queues.length > 0 ? queues.map(queueOf) : hint('No reminder waits or has failed.')),
+      section('reminders', { prefix, name, limit }, ({ queues }) =>
+        queues.length > 0 ? queues.map(queue => [queueOf(queue), cutNote(queue)]) : hint('No reminder waits or has failed.')),
     ]);
 }
 

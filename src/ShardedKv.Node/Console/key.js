@@ -1,6 +1,6 @@
 /** One key: its value, which follows changes from elsewhere, and what can be done with it. */
 
-import { ask, read, write } from './api.js';
+import { ask, Problem, read, write } from './api.js';
 import { bytesOf, from64, lineOf, to64 } from './bytes.js';
 import { hasRight, mustSignIn } from './caller.js';
 import { openDialog, problemOf } from './dialog.js';
@@ -70,7 +70,8 @@ async function locate(key) {
 async function load(key) {
   const known = key.value;
   try {
-    const headers = { Range: `bytes=0-${shownMax - 1}`, ...known && { 'If-None-Match': `"${known.revision}"` } };
+    // A 304 would not tell the time that is left, which stands still while the cluster is down.
+    const headers = { Range: `bytes=0-${shownMax - 1}`, ...known?.expiresAt === null && { 'If-None-Match': `"${known.revision}"` } };
     const response = await ask(`kv?key64=${key.key64}`, { headers });
     if (response.status !== 304) {
       const all = new Uint8Array(await response.arrayBuffer());
@@ -116,11 +117,12 @@ function draw(key) {
     value && h('p', { key: 'facts', class: 'facts' },
       h('span', null, `Revision ${value.revision}`), ' ',
       h('span', null, size(value.length)), ' ',
-      h('span', null, value.expiresAt === null ? 'stays until deleted'
-        : `expires in ${span(value.expiresAt - Date.now())}`),
+      h('span', null, lifeOf(value)),
       key.shard !== null && [' ', h('span', null, 'in shard ', shardLink(key.shard))]),
     edit && (value || problem) ? editorOf(key) : value && viewOf(key));
 }
+
+const lifeOf = ({ expiresAt }) => expiresAt === null ? 'stays until deleted' : `expires in ${span(expiresAt - Date.now())}`;
 
 function viewOf(key) {
   const { value } = key;
@@ -154,12 +156,13 @@ const nameOf = key => lineOf(from64(key.key64)).split('/').at(-1).slice(-100) ||
 
 function beginEdit(key) {
   const { text, back } = editable(key.value.seen.forms.text);
-  key.edit = { base: key.value, text, back, problem: null, isSaving: false };
+  key.edit = { base: key.value, text, back, problem: null, saving: null };
   draw(key);
   key.target.querySelector('textarea').focus();
 }
 
 function endEdit(key) {
+  key.edit?.saving?.abort();
   key.edit = null;
   dropDraft(key.key64);
 }
@@ -185,9 +188,9 @@ function editorOf(key) {
     h('p', { key: 'name' }, isChanged && !isSame ? 'Yours' : 'Value'),
     hasHidden(edit.base.seen.forms.text) && h('p', { key: 'hidden', class: 'caution' },
       'This value has invisible characters or direction overrides. The field keeps them, but cannot mark them.'),
-    h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', oninput: type }, edit.text),
+    h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', readonly: !!edit.saving, oninput: type }, edit.text),
     edit.problem && problemOf(edit.problem),
-    edit.isSaving && h('p', { key: 'saving', role: 'status' }, 'Saving …'),
+    edit.saving && h('p', { key: 'saving', role: 'status' }, 'Saving …'),
     h('p', { key: 'buttons', class: 'buttons' },
       isChanged && !isSame
         ? h('button', { key: 'over', type: 'button', class: 'grave', onclick: () => save(key, value) }, value ? 'Save yours over it' : 'Save yours as a new key')
@@ -198,39 +201,51 @@ function editorOf(key) {
 function conflictOf(key) {
   const { value } = key;
   return h('div', { key: 'conflict', class: 'problem', role: 'alert' },
-    h('strong', null, value ? '! Another client has changed this key' : '! Another client has deleted this key'),
+    h('strong', null, value ? '! This key has changed meanwhile' : '! This key has been deleted, or has expired'),
     value && h('p', null, `Theirs, revision ${value.revision}:`),
     value && h('pre', { tabindex: '0', 'aria-label': 'Theirs' },
       value.seen.forms.text === undefined ? value.seen.forms.bytes : visibleBlock(value.seen.forms.text)));
 }
 
-/** @param {Value | null} over What it replaces, and nothing newer. Null: the key is absent. */
+/**
+ * The only way in which the console changes a key.
+ * @param {Value | null} seen What the user has seen of it; null if it was absent. Nothing newer is changed.
+ * @param {object} operation @param {AbortSignal} gone
+ */
+async function change(key64, seen, operation, gone) {
+  const condition = seen ? { ifRevision: seen.revision } : { ifAbsent: true };
+  if (!(await write('transaction', { if: [{ key64, ...condition }], then: [{ key64, ...operation }] }, gone)).held) {
+    throw new Problem({
+      status: 412,
+      title: seen ? 'Not done: the key has changed meanwhile' : 'This key exists',
+      detail: seen ? 'Cancel, check its value, and try again.' : 'Choose another, or find it in the list and edit it.',
+    });
+  }
+}
+
+/** @param {Value | null} over What it replaces. That keeps its expiry. */
 async function save(key, over) {
   const { edit } = key;
-  if (edit.isSaving) {
+  if (edit.saving) {
     return;
   }
 
-  edit.isSaving = key.isWriting = true;
-  edit.problem = null;
+  const value64 = to64(bytesOf(edit.back(edit.text)));
+  [edit.saving, edit.problem, key.isWriting] = [new AbortController(), null, true];
   draw(key);
-  try {
-    // A PUT without it would keep the key for ever.
-    const expiry = over?.expiresAt ? `&expires-after=${Math.max(1, Math.round(over.expiresAt - Date.now()))}ms` : '';
-    const headers = over ? { 'If-Match': `"${over.revision}"` } : { 'If-None-Match': '*' };
-    await write(`kv?key64=${key.key64}${expiry}`, { method: 'PUT', headers, body: bytesOf(edit.back(edit.text)) });
-    endEdit(key);
-  } catch (problem) {
-    if (problem.status === 401 && !problem.mayBeApplied) {
-      Object.assign(problem, { title: 'Not saved yet', detail: 'Your session had ended. Sign in, then press Save.' });
-    }
-
-    // What is there now is loaded below, and shown beside the edited text.
-    edit.problem = problem.status === 412 ? null : problem;
+  const problem = await change(key.key64, over, { op: over ? 'overwrite' : 'put', value64 }, edit.saving.signal)
+    .catch(failure => failure);
+  if (problem?.status === 401 && !problem.mayBeApplied) {
+    Object.assign(problem, { title: 'Not saved yet', detail: 'Your session had ended. Sign in, then press Save.' });
   }
 
-  edit.isSaving = key.isWriting = false;
+  // After a conflict, what is there now is shown beside the edited text. It can be this edit, if an answer was lost.
   await loadChange(key);
+  [edit.saving, edit.problem, key.isWriting] = [null, problem?.status === 412 ? null : problem, false];
+  if (key.edit === edit && (!problem || (!key.problem && key.value && to64(key.value.bytes) === value64))) {
+    endEdit(key);
+  }
+
   drawWithFocus(key);
 }
 
@@ -239,40 +254,30 @@ async function loadChange(key) {
   key.around.changed(key.key64, key.value);
 }
 
-function askToDelete(key) {
-  const { revision } = key.value;
+/** Asks before it changes the value that is shown now. @param {(form: HTMLFormElement) => object} operationOf */
+function askToChange(key, { content, ...question }, operationOf) {
+  const seen = key.value;
   openDialog({
-    title: 'Delete this key?',
-    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), h('p', null, 'This cannot be undone.')],
-    action: 'Delete',
-    isGrave: true,
-    act: async () => {
-      await write(`kv?key64=${key.key64}`, { method: 'DELETE', headers: { 'If-Match': `"${revision}"` } }).catch(problem => {
-        throw problem.status !== 412 ? problem : Object.assign(problem, {
-          title: 'Not deleted: another client has changed the key',
-          detail: 'Check its new value, then try again.',
-        });
-      });
-      key.around.changed(key.key64, null);
-      await load(key);
+    ...question,
+    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), content],
+    act: async (form, say, gone) => {
+      await change(key.key64, seen, operationOf(form), gone);
+      await loadChange(key);
     },
     closed: () => drawWithFocus(key),
   });
 }
 
-function askExpiry(key) {
-  const leftMs = key.value.expiresAt && key.value.expiresAt - Date.now();
-  openDialog({
-    title: 'When does this key expire?',
-    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), expiryField(leftMs),
-      h('p', { class: 'hint' }, 'The key is deleted after this time, which counts only while the cluster runs.')],
-    action: 'Set',
-    act: async form => {
-      await write(`kv?key64=${key.key64}&op=expire&expires-after=${expiryIn(form) ?? 'never'}`, { method: 'POST' });
-      await loadChange(key);
-    },
-  });
-}
+const askToDelete = key => askToChange(key,
+  { title: 'Delete this key?', content: h('p', null, 'This cannot be undone.'), action: 'Delete', isGrave: true },
+  () => ({ op: 'delete' }));
+
+const askExpiry = key => askToChange(key, {
+  title: 'When does this key expire?',
+  content: [expiryField(key.value.expiresAt !== null),
+    h('p', { class: 'hint' }, `It now ${lifeOf(key.value)}. The time counts only while the cluster runs.`)],
+  action: 'Set',
+}, form => ({ op: 'expire', expiresAfterMs: expiryIn(form) }));
 
 /** @param {string} prefix To begin with. @param {(key64: string) => void} created */
 export function createKey(prefix, created) {
@@ -284,13 +289,9 @@ export function createKey(prefix, created) {
       expiryField(),
     ],
     action: 'Create',
-    act: async form => {
-      const key64 = to64(bytesOf(form.elements.key.value));
-      const after = expiryIn(form);
-      const options = { method: 'PUT', headers: { 'If-None-Match': '*' }, body: bytesOf(form.elements.value.value) };
-      await write(`kv?key64=${key64}${after ? `&expires-after=${after}` : ''}`, options).catch(problem => {
-        throw problem.status === 412 ? Object.assign(problem, { title: 'This key exists', detail: 'Choose another, or find it in the list and edit it.' }) : problem;
-      });
+    act: async (form, say, gone) => {
+      const [key64, value64] = ['key', 'value'].map(name => to64(bytesOf(form.elements[name].value)));
+      await change(key64, null, { op: 'put', value64, expiresAfterMs: expiryIn(form) }, gone);
       created(key64);
     },
   });

@@ -31,10 +31,19 @@ export const keyLink = key => h('a', { href: hashOf('keys', keyQuery(key)) }, vi
 /** A sentence about the cluster, with a link for each node and shard that it names. @param {string} sentence */
 export function linked(sentence) {
   const { nodes = [], shards = [] } = cluster.status ?? {};
-  return sentence.split(/(\w(?:[\w.-]*\w)?)/).filter(Boolean).map(word =>
-    nodes.some(node => node.name === word) ? nodeLink(word)
+  return sentence.split(/(`[^`]+`|\w(?:[\w.-]*\w)?)/).filter(Boolean).map(word =>
+    /^`.+`$/.test(word) ? h('code', null, word.slice(1, -1))
+    : nodes.some(node => node.name === word) ? nodeLink(word)
     : /^s\d+$/.test(word) && shards[Number(word.slice(1))] ? shardLink(Number(word.slice(1)))
     : word);
+}
+
+const pages = { projection: 'Jobs', reminders: 'Jobs', index: 'Data', backups: 'Backups' };
+
+/** A finding of health, with a link to the page that has its remedy. */
+export function findingLine({ code, text }) {
+  const page = pages[code.split('-')[0]];
+  return [linked(text), page && [' ', h('a', { href: `#${page.toLowerCase()}` }, `Open ${page}`)]];
 }
 
 /** Under the path that this page has here. @returns {Node | string} */

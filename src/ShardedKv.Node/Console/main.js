@@ -8,13 +8,14 @@ import { showData } from './data.js';
 import { h, show } from './dom.js';
 import { showEvents, showNewest } from './events.js';
 import { showJobs } from './jobs.js';
-import { healthOf } from './judge.js';
+import { findingsOf, healthOf } from './judge.js';
 import { showKeys } from './keys.js';
-import { consoleOf, linked } from './links.js';
+import { consoleOf, findingLine } from './links.js';
 import { showLocks } from './locks.js';
 import { showNode } from './node.js';
 import { showOperations } from './operations.js';
 import { showOverview } from './overview.js';
+import { button } from './parts.js';
 import { showProjection } from './projection.js';
 import { showReminder } from './reminder.js';
 import { forgetRemotes } from './remote.js';
@@ -24,6 +25,7 @@ import { showShards } from './shards.js';
 import { drawSignIn, drawUser } from './signin.js';
 import { signOf } from './signs.js';
 import { showTop } from './top.js';
+import { clock, counted } from './words.js';
 
 const content = document.getElementById('content');
 
@@ -129,9 +131,11 @@ function drawNode() {
 
   drawTitle();
   const health = cluster.status && healthOf(cluster.status);
+  const warnings = health && findingsOf(cluster.status, ({ severity }) => severity === 'warning').length;
   show(document.getElementById('health'), cluster.problem
     ? [signOf('failure'), ' No answer']
-    : health && h('a', { href: '#overview' }, signOf(health.level), ` ${health.word}`));
+    : health && h('a', { href: '#overview' }, signOf(warnings && health.level === 'ok' ? 'warning' : health.level),
+      ` ${health.word}`, warnings > 0 && `, ${counted(warnings, 'warning')}`));
   drawConnection(self);
   drawOutage(cluster.problem ? null : health);
 }
@@ -140,7 +144,7 @@ function drawNode() {
 function drawOutage(health) {
   const hasFailed = health?.level === 'failure';
   const banner = health?.reasons.length > 0 && h('div', { class: hasFailed ? 'problem' : 'caution' },
-    h('strong', null, linked(health.reasons[0])),
+    h('strong', null, findingLine(health.reasons[0])),
     hasFailed && ` ${health.sentence}.`);
   show(document.getElementById('outage'), banner);
 }
@@ -151,8 +155,8 @@ function drawConnection(self) {
   const others = status?.nodes.filter(node => !node.self && node.reachable && node.httpAddress) ?? [];
   show(document.getElementById('connection'), problem && h('div', { class: 'problem' },
     h('strong', null, `✕ ${self?.name ?? 'The node'} ${problem.status ? 'does not report' : 'does not answer'}. `),
-    problem.status ? `${problem.title}: ${problem.detail} ` : '',
-    seenAt ? `The data shown is from ${seenAt.toLocaleTimeString('en-GB')}. ` : '', 'Trying again every second.',
+    problem.status ? `${problem.title}: ${problem.detail} ` : 'The fault can also be in your connection. ',
+    seenAt ? `The data shown is from ${clock(seenAt)}. ` : '', 'Trying again every second.',
     others.length > 0 && [' Other nodes: ', others.map((node, index) => [index > 0 && ', ', node.name, ' ', consoleOf(node)]), '.']));
 }
 
@@ -189,6 +193,12 @@ watch(() => {
   }
 });
 addEventListener('denied', refreshCaller);
+addEventListener('unsure', () => {
+  const notice = document.getElementById('notice');
+  show(notice, h('div', { class: 'caution' },
+    'You have cancelled a change that had got no answer, so all or some of it may have been applied. Check the data. ',
+    button('Dismiss', () => show(notice))));
+});
 addEventListener('redraw', drawView);
 await refreshCaller();
 addEventListener('hashchange', () => {

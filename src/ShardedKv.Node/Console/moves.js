@@ -3,23 +3,21 @@
 import { h } from './dom.js';
 import { movingIn } from './judge.js';
 import { shardLink } from './links.js';
+import { section, table } from './parts.js';
 
 /** @param {number} [only] The one shard that matters. @returns {Node | null} Null: nothing moves. */
 export function movesOf(status, only) {
   const moving = new Set([...movingIn(status)].filter(shard => only === undefined || shard === only));
-  return moving.size === 0 ? null : h('section', { key: 'moves', 'aria-labelledby': 'moves' },
-    h('h2', { id: 'moves' }, 'Moving shards'),
-    h('div', { class: 'scroll' }, h('table', null,
-      h('thead', null, h('tr', null,
-        h('th', null, 'Shard'), h('th', null, 'From'), h('th', null, 'To'), h('th', null, 'Progress'))),
-      h('tbody', null, status.shards.filter(shard => moving.has(shard.shard)).slice(0, 50).map(shard => {
-        const from = shard.copy?.from ?? status.groups.find(group => group.frozen.includes(shard.shard))?.group;
-        return h('tr', { key: shard.shard },
-          h('th', { scope: 'row' }, shardLink(shard.shard)),
-          h('td', null, from === undefined ? '' : `g${from}`),
-          h('td', null, `g${shard.copy?.to ?? shard.group}`),
-          h('td', null, progressOf(shard)));
-      })))));
+  const shards = status.shards.filter(shard => moving.has(shard.shard));
+  const fromOf = ({ shard, copy }) => copy?.from ?? status.groups.find(group => group.frozen.includes(shard))?.group;
+  return moving.size === 0 ? null : section('moves', 'Moving shards',
+    table(shards.slice(0, 50), shard => shard.shard, [
+      ['Shard', shard => shardLink(shard.shard)],
+      ['From', shard => fromOf(shard) && `g${fromOf(shard)}`],
+      ['To', shard => `g${shard.copy?.to ?? shard.group}`],
+      ['Progress', progressOf],
+    ]),
+    shards.length > 50 && h('a', { href: '#shards' }, `All ${shards.length} are in the list of shards`));
 }
 
 /** The whole size is known about half a minute late, so the bar ends a little before the end until the shard has arrived. */

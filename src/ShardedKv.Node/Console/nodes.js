@@ -1,6 +1,5 @@
 /** The table of all nodes, and the words for a node's state. */
 
-import { h } from './dom.js';
 import { nodeLink } from './links.js';
 import { section, table } from './parts.js';
 import { signOf } from './signs.js';

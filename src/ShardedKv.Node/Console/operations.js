@@ -1,4 +1,4 @@
-/** What can be done to the cluster, and what was: each change is followed until the data is where it belongs. */
+/** What can be done to the cluster, and what was. */
 
 import { ask } from './api.js';
 import { may } from './caller.js';
@@ -6,7 +6,7 @@ import { askToCancel, askToDrain, askToJoin, askToLeave, askToMove, lastAsked } 
 import { cluster } from './cluster.js';
 import { problemOf } from './dialog.js';
 import { h, show } from './dom.js';
-import { missingFor, whyNoChange } from './judge.js';
+import { whyNoChange } from './judge.js';
 import { linked } from './links.js';
 import { movesOf } from './moves.js';
 import { hint, section, table } from './parts.js';
@@ -46,19 +46,17 @@ export function showOperations(target) {
       linked(wordsOf(last)), ': ', stateOf(status, last))),
     movesOf(status),
     section('balancing', 'Balancing', balanceOf(status)),
-    h('section', { key: 'operations', 'aria-labelledby': 'operations' },
-      h('h2', { id: 'operations' }, 'Recent operations'),
+    section('operations', 'Recent operations',
       problem && problemOf(problem),
       !problem && !operations && h('p', null, 'Loading …'),
       !problem && operations?.length === 0 && h('p', null, 'Nothing yet.'),
-      operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
-        h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
-        h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },
-          h('th', { scope: 'row' }, isAutomatic(operation)
-            ? [operation.kind === 'drain' ? 'By the cluster' : 'By the balancer',
-              h('div', { class: 'hint reason' }, linked(operation.reason))]
-            : linked(wordsOf(operation))),
-          h('td', null, stateOf(status, operation), cancelButtonOf(operation, obstacle)))))))));
+      operations?.length > 0 && table(operations, one => one.operation, [
+        ['What', one => isAutomatic(one)
+          ? [one.kind === 'drain' ? 'By the cluster' : 'By the balancer',
+            h('div', { class: 'hint reason' }, linked(one.reason))]
+          : linked(wordsOf(one))],
+        ['State', one => [stateOf(status, one), cancelButtonOf(one, obstacle)]],
+      ])));
 }
 
 const isAutomatic = operation => operation.reason && operation.state !== 'refused';
@@ -109,16 +107,13 @@ function wordsOf({ kind, asked }) {
     : `Add ${counted(asked.count, 'group')} of ${counted(asked.replicas, 'copy', 'copies')}`;
 }
 
-/** Only of the newest configuration can be told what is still on its way to where that has it. */
-function stateOf(status, { operation, state, kind, number, reason, asked }) {
+function stateOf(status, { operation, state, kind, reason, asked, warning }) {
   const waitingFor = status.operations?.find(pending => pending.id === operation)?.waitingFor;
   const wait = waitingFor && h('div', { class: 'hint reason' }, linked(`Waiting for ${waitingFor}.`));
   const draining = kind === 'drain' && state === 'pending'
     ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
-  const missing = state === 'done' && kind !== 'drain' && number >= status.configurationNumber ? missingFor(status, number, kind === 'leave' ? asked.groups : []) : null;
-  return state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
+  return state === 'refused' ? reason === 'it was cancelled' ? 'cancelled' : [signOf('failure'), ` refused: ${reason}`]
     : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`, wait]
     : state === 'pending' ? [signOf('busy'), ' under way', wait]
-    : missing ? [signOf('busy'), ` under way: ${missing}`]
-    : [signOf('ok'), ' done'];
+    : [signOf('ok'), ' done', warning && h('div', { class: 'hint reason' }, warning)];
 }

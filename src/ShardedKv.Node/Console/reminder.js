@@ -42,7 +42,7 @@ export function showReminder(target, query) {
 
 const occurrenceOf = (id, title, { dueAt, repeats, failures, error, message }) => section(id, title,
   facts([
-    ['Due, in your time zone', dateTime(dueAt)],
+    ['Due', dateTime(dueAt)],
     ['Repeats', visibleName(repeats ?? 'no')],
     ['Failures', failures],
     ...message.manifest ? [['Manifest', visibleName(message.manifest)]] : [],

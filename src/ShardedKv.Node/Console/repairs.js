@@ -14,6 +14,9 @@ const unconfirmed = 'urn:sharded-kv:problem:unconfirmed';
 let news = null;
 addEventListener('hashchange', () => void (news = null));
 
+/** The page whose repair awaits its answer. A second click there does nothing. */
+let askedAt = null;
+
 /** Every page with repairs shows this. */
 export const repairNews = () => h('div', { key: 'news', role: 'status' },
   news && (news instanceof Error ? problemOf(news) : h('p', { class: 'news plan' }, visibleBlock(news))));
@@ -31,7 +34,12 @@ export const repairNews = () => h('div', { key: 'news', role: 'status' },
 export async function startRepair(repair) {
   const { title, fields, body } = repair;
   if (!fields) {
-    await attempt(repair, repair.values, null, tell).catch(tell);
+    if (askedAt !== location.hash) {
+      askedAt = location.hash;
+      await attempt(repair, repair.values, null, tell).catch(tell);
+      askedAt = null;
+    }
+
     return;
   }
 
@@ -58,6 +66,7 @@ function tell(outcome) {
  * @param {AbortSignal} [gone] Closing the dialog stops the repair.
  */
 async function attempt(repair, values, body, say, form, gone) {
+  const place = location.hash;
   try {
     const { message } = await send(repair.path, values, body, say, gone);
     form?.close();
@@ -67,13 +76,14 @@ async function attempt(repair, values, body, say, form, gone) {
   } catch (problem) {
     if (problem.type === unconfirmed) {
       tell(null);
-      const planned = { at: problem.at ?? values.at, revision: problem.revision };
-      confirm(repair, { ...values, ...planned, confirm: true }, body, problem.detail, form);
+      if (location.hash === place) {
+        const planned = { at: problem.at ?? values.at, revision: problem.revision };
+        confirm(repair, { ...values, ...planned, confirm: true }, body, problem.detail, form);
+      }
     } else if (!gone?.aborted) {
       throw problem;
     } else if (values.confirm) {
-      news = 'You have stopped the repair. What it had done stays, and it may have been complete. Repeat it to be '
-        + 'sure.';
+      dispatchEvent(new Event('unsure'));
       readAllAgain();
     }
   }

@@ -6,6 +6,7 @@ import { h } from './dom.js';
 import { button, choice, hint } from './parts.js';
 import { startRepair } from './repairs.js';
 import { queryOf } from './route.js';
+import { dateTime } from './words.js';
 
 const kinds = {
   entity: {
@@ -56,9 +57,14 @@ export function importButton(kind, words) {
  * @param {Record<string, string>} values
  * @param {[label: string, name: string][]} [asked] What the values lack, because it is no longer in the store.
  */
-export const restoreButton = (kind, words, values, asked = []) => may('backup') && button(`${words}…`, async () => {
+export const restoreButton = (kind, words, values, asked = []) => may('backup') && button(`${words}…`, () => {
   const { path, modes, question } = kinds[kind];
-  const { points = [] } = may('monitor') ? await read('backups').catch(() => ({})) : {};
+  const list = h('datalist', { id: 'points' });
+  if (may('monitor')) {
+    read('backups').then(({ points = [] }) =>
+      list.append(...points.map(point => h('option', { value: point.id }, dateTime(point.time)))), () => {});
+  }
+
   startRepair({
     title: words,
     action: 'Restore',
@@ -67,8 +73,7 @@ export const restoreButton = (kind, words, values, asked = []) => may('backup') 
     fields: [
       asked.map(([label, name]) => textField(label, name, true)),
       h('label', null, 'Restore point', h('input', { name: 'at', list: 'points', autocomplete: 'off' })),
-      h('datalist', { id: 'points' },
-        points.map(point => h('option', { value: point.id }, new Date(point.time).toUTCString()))),
+      list,
       hint('Choose one from before the loss, or give a time in UTC such as 2027-01-31T14:05. Empty means the newest.'),
       choice(question, 'mode', modes),
     ],

@@ -11,7 +11,7 @@ import { repairNews, startRepair } from './repairs.js';
 import { hashOf } from './route.js';
 import { parametersOf, searchIn, valueSearch } from './search.js';
 import { editable, formattedJson } from './value.js';
-import { visibleLine, visibleName } from './visible.js';
+import { visibleBlock, visibleLine, visibleName } from './visible.js';
 import { counted, size } from './words.js';
 
 const pageRows = 25;
@@ -66,6 +66,7 @@ export function valueOf(collection, id) {
       h('a', { href: hashOf('collection', { name: collection }) }, 'Collection ', visibleName(collection))),
     repairNews(),
     drawRemote(page, 'The value', ({ values: [value] }) => !value ? hint('The collection has no such value.') : [
+      value.problem && h('p', { key: 'problem', class: 'caution' }, visibleLine(value.problem)),
       facts([
         ['Revision', value.revision],
         ['Size', sizeOf(value)],
@@ -84,19 +85,32 @@ export const editButton = (words, collection, value) => button(words, () => {
   const { text, back } = editable(value?.payload ?? '');
   const formatted = formattedJson(text);
   const draft = JSON.stringify([collection, value?.id]);
-  const editor = h(
-    'textarea', { class: 'long', rows: 16, spellcheck: 'false' }, draftOf(draft)?.text ?? formatted ?? text);
-  editor.addEventListener('input', () => keepDraft(draft, { text: editor.value }));
-  const kept = draftOf(draft) && h('p', null, 'This is your unsaved edit. ', button('Discard it', () => {
-    dropDraft(draft);
-    editor.value = formatted ?? text;
+  const unsaved = draftOf(draft);
+
+  // A draft replaces only the value from which it was made. Revision 0 stands for none.
+  const values = { collection, id: value?.id, revision: unsaved?.revision ?? value?.revision ?? 0 };
+  const editor = h('textarea', { class: 'long', rows: 16, spellcheck: 'false' }, unsaved?.text ?? formatted ?? text);
+  const keep = () => keepDraft(draft, { text: editor.value, revision: values.revision });
+  editor.addEventListener('input', keep);
+  const settle = (words, act) => button(words, () => {
+    values.revision = value?.revision ?? 0;
+    act();
     kept.remove();
-  }));
+  });
+  const isOutdated = value && value.revision !== values.revision;
+  const kept = unsaved && h('div', { class: isOutdated && 'caution' },
+    h('p', null, 'This is your unsaved edit.', isOutdated && ' The value has changed since, and is now:'),
+    isOutdated && h('pre', null, visibleBlock(formatted ?? text)),
+    settle('Discard it', () => {
+      dropDraft(draft);
+      editor.value = formatted ?? text;
+    }),
+    isOutdated && [' ', settle('Use it anyway', keep)]);
   startRepair({
     title: value ? 'Change this value' : 'Add a value',
     action: 'Save',
     path: 'values/put',
-    values: { collection, id: value?.id, revision: value?.revision },
+    values,
     fields: [
       !value && h('label', null, 'ID', h('input', { name: 'id', required: true, autocomplete: 'off' })),
       h('label', null, 'Value', editor),

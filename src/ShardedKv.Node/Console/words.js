@@ -35,15 +35,10 @@ export function span(ms) {
   return counted(Math.max(0, Math.round(ms / length)), unit);
 }
 
-/** The time of day where the user is. @param {Date | number | string} time */
-export const clock = time => new Date(time).toLocaleTimeString('en-GB');
+/** In UTC, as the node's messages and skv have it. @param {Date | number | string} time */
+export const dateTime = time => `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
-/** @param {Date | number | string} time */
-export const dateTime = time => new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+export const clock = time => dateTime(time).slice(11);
 
 /** @param {string[]} names @param {number} [max] */
 export const some = (names, max = 6) => names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
-
-/** @param {string[]} names @param {'and' | 'or'} conjunction */
-export const listed = (names, conjunction) =>
-  names.length === 1 ? names[0] : `${names.slice(0, -1).join(', ')} ${conjunction} ${names.at(-1)}`;
