@@ -198,7 +198,7 @@ public sealed class CollectionClusterTests
         await Items.PutAsync(client, "twin", new(0, 3));
         await Assert.ThrowsAsync<KvIndexException>(() => Unique.BuildIndexesAsync(client));
 
-        await UntilHealthAsync("an index of these collections cannot be built: items");
+        await UntilHealthAsync("an index of these collections cannot be built, or cannot read a value: items");
         Assert.Matches(
             "items +local +number +unique integer +building, [0-9]+ values? left .*'twin'",
                 await SkvAsync(cluster, 0, "collections"));

@@ -45,8 +45,8 @@ internal sealed class CollectionCare(
            {
                NoteKind.FailedBuild => HealthWords.Finding(
                    "index-build-failing", HealthWords.Warning,
-                   $"an index of these collections cannot be built: {listed}",
-                   "'skv collections' shows the error. Correct the value, or run 'skv collection drop-index'."),
+                   $"an index of these collections cannot be built, or cannot read a value: {listed}",
+                   "'skv collections' names the value. Correct the value, or run 'skv collection drop-index'."),
                NoteKind.Changed => HealthWords.Finding(
                    "index-changed", HealthWords.Warning,
                    $"a program's lookups fail in these collections, because it has changed an index: {listed}",

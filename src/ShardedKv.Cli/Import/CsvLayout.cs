@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Node.Data;
 
 namespace ShardedKv.Cli.Import;
 
@@ -20,6 +21,11 @@ internal sealed partial record CsvLayout(char Separator, int LinesBefore, string
     public static CsvLayout Of(byte[] head, string[]? columns, CsvQuoting quoting, ImportNotes notes)
     {
         var lines = LineEnd().Split(Encoding.UTF8.GetString(head), HeaderLineMax + 1).Take(HeaderLineMax).ToArray();
+        if (ExportFile.IsListing(lines[0]))
+        {
+            throw new UsageException(ExportFile.Listing);
+        }
+
         var declared = SeparatorLine().Match(lines[0]);
         var (separators, first) = declared.Success ? (declared.Groups[1].Value, 1) : (Separators, 0);
         if (columns is not null)

@@ -5,6 +5,7 @@ using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
+using ShardedKv.Node.Data;
 
 namespace ShardedKv.Cli.Persistence;
 
@@ -122,7 +123,7 @@ internal static class CollectionVerbs
                 [.. lookup(arguments), Whole, (QueryNames.Limit, $"{Math.Min(wanted, JournalRoutes.RowsMax)}")]);
             await foreach (var (number, page) in pages.Index().ConfigureAwait(false))
             {
-                var head = number == 0 && arguments.GetValue(csv) ? "\uFEFFid,value,id64,value64\n" : "";
+                var head = number == 0 && arguments.GetValue(csv) ? $"\uFEFF{ExportFile.ListingHeader}\n" : "";
                 await Output.BytesAsync(
                     Encoding.UTF8.GetBytes(head + string.Concat(page.Values.Take(left).Select(lineOf))))
                     .ConfigureAwait(false);

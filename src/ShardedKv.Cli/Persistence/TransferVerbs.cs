@@ -101,7 +101,7 @@ internal sealed class TransferVerbs(
                     : throw new UsageException("--of-cluster and --encryption-key-file need --from.");
             }
 
-            await using var file = Temporary();
+            await using var file = PrivateFiles.Temporary();
             await ExportBackupAsync(backups, arguments, name => verb.ValueOf(arguments, name), file, cancellation)
                 .ConfigureAwait(false);
             return (ExitCode)await repair.RunAsync(
@@ -124,7 +124,7 @@ internal sealed class TransferVerbs(
             }
 
             await using var closing = input.ConfigureAwait(false);
-            var copy = Temporary();
+            var copy = PrivateFiles.Temporary();
             await input.CopyToAsync(copy, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
             return copy;
         }
@@ -132,16 +132,6 @@ internal sealed class TransferVerbs(
         {
             throw new UsageException($"The export cannot be read: {failure.Message}");
         }
-    }
-
-    /// <summary>A file that only this user can read, and that has no name where the system allows that.</summary>
-    private static FileStream Temporary()
-    {
-        var path = Path.GetTempFileName();
-        var file = new FileStream(
-            path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, 64 << 10, FileOptions.DeleteOnClose);
-        Patiently.Delete(path);
-        return file;
     }
 
     private async Task ExportBackupAsync(

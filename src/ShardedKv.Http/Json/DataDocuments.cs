@@ -110,6 +110,9 @@ internal sealed class ValueDocument : PayloadDocument
     [Field("Its fields, by the name of each index that has computed them.")]
     [JsonRequired]
     public Dictionary<string, string[]> Indexed { get; set; } = [];
+
+    [Field("Why the application cannot index it. Usually absent.")]
+    public string? Problem { get; set; }
 }
 
 [Document("Repair", "The outcome of a repair, or a line about its progress.")]

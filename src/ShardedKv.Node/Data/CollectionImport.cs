@@ -10,14 +10,13 @@ using static ShardedKv.Node.Data.DataCall;
 
 namespace ShardedKv.Node.Data;
 
-/// <summary>Imports a collection's values while it serves. Without a confirmation it compares them, and writes nothing.
-/// </summary>
+/// <summary>Imports a collection's values while it serves.</summary>
 /// <remarks>Each value is put as the application would put it, with the fields that the export has for the indexes of
 /// the same name and kind. So a second run finds the work of the first done.</remarks>
-internal sealed class CollectionImport(DataCall call, CollectionStore store, CollectionHeader header)
+/// <param name="writes">False in the first pass, which makes all checks and asks for the confirmation.</param>
+internal sealed class CollectionImport(DataCall call, CollectionStore store, CollectionHeader header, bool writes)
 {
     private const int ValuesAtOnce = 128;
-    private const int BytesAtOnce = 1 << 20;
 
     /// <summary>A replacement remembers a fingerprint of each imported ID, which takes about 30 bytes.</summary>
     private const int ReplacedMax = 5_000_000;
@@ -30,45 +29,55 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
     private readonly string _mode = call[QueryNames.Mode] ?? RepairRoutes.Add;
     private readonly HashSet<ulong> _imported = [];
     private readonly List<ExportedValue> _deferred = [];
-    private readonly Tally _missing = new(), _different = new(), _others = new(), _taken = new();
+    private readonly Tally _missing = new(), _different = new(), _others = new(), _taken = new(), _mistyped = new();
     private long _values;
     private long _unindexed;
 
+    /// <summary>A value that shows what the collection's values are like.</summary>
+    private ReadOnlyMemory<byte>? _model;
+
+    private string? _firstTypeChange;
+
     private bool Replaces => _mode == RepairRoutes.Replace;
 
-    /// <param name="lines">It stands at the header.</param>
-    /// <param name="source">Begins a sentence, such as "The export".</param>
-    public static Task<RepairDocument> RunAsync(DataCall call, IAsyncEnumerator<ExportLine> lines, string source)
+    private string Mistyped => _mistyped.Count == 0
+        ? ""
+        : $"\nThese values have members of other types than before: {_mistyped}. In the first one:{_firstTypeChange}";
+
+    public static async Task<RepairDocument> RunAsync(DataCall call, StagedExport export)
     {
-        var header = lines.Current.Collection
+        var header = export.Header.Collection
             ?? throw new ArgumentException("This is the export of an entity, and not of a collection.");
-        return new CollectionImport(call, call.Collection(header.Name), header).RunAsync(lines, source);
+        var store = call.Collection(header.Name);
+        await export.StageAsync().ConfigureAwait(false);
+        return await PassAsync(writes: false).ConfigureAwait(false)
+            ?? (await PassAsync(writes: true).ConfigureAwait(false))!;
+
+        Task<RepairDocument?> PassAsync(bool writes) => new CollectionImport(call, store, header, writes).RunAsync(export);
     }
 
     private static ulong FingerprintOf(Key id) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(id.Span));
 
-    private async Task<RepairDocument> RunAsync(IAsyncEnumerator<ExportLine> lines, string source)
+    /// <returns>Null after the first pass of a call that is confirmed.</returns>
+    private async Task<RepairDocument?> RunAsync(StagedExport export)
     {
         var stored = await store.ReadDefinitionAsync(call.Cancellation).ConfigureAwait(false);
         var isNew = stored is null or { Layout: CollectionLayout.Dropped };
         var definition = isNew ? await CreateAsync(stored).ConfigureAwait(false) : stored!;
         CollectionRepairs.CheckPut(store, definition, bytes: 0, known: definition.Indexes.Length);
-        call.BeginStep(call.IsConfirmed ? "importing" : "comparing", header.Count, countsWrites: false);
-        while (await NextValuesAsync(lines).ConfigureAwait(false) is var (values, isLast))
+        _model = await CollectionRepairs.ModelAsync(call, store).ConfigureAwait(false);
+        call.BeginStep(writes ? "importing" : "comparing", header.Count, countsWrites: false);
+        await foreach (var values in export.RecordsAsync().Select(ValueOf)
+            .InSteps(() => ValuesAtOnce, one => one.Value.Bytes.Length, call.Cancellation).ConfigureAwait(false))
         {
             await TakeAsync(definition, values).ConfigureAwait(false);
-            if (isLast)
-            {
-                break;
-            }
         }
 
-        if (!call.IsConfirmed)
+        if (!writes)
         {
-            return await AskAsync(source, definition, isNew).ConfigureAwait(false);
+            return call.IsConfirmed ? null : await AskAsync(export.Name, definition, isNew).ConfigureAwait(false);
         }
 
-        // Nothing is deleted before the whole export has been read.
         await (Replaces ? DeleteOthersAsync() : Task.CompletedTask).ConfigureAwait(false);
         foreach (var value in _deferred)
         {
@@ -79,7 +88,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var done = $"Stored {Counted(written, "value")} in {Quoted(store.Name)}"
             + (Replaces ? $", and deleted {_others.Count:n0}. " : ". ");
         return _taken.Count == 0
-            ? new() { Count = written, Message = (done + Unindexed(definition)).TrimEnd() }
+            ? new() { Count = written, Message = (done + Unindexed(definition) + Mistyped).TrimEnd() }
             : throw Refused(
                 $"{done}These were left out, because another value has their unique field: {_taken}. Change or delete "
                 + "those others, and run this again.");
@@ -114,7 +123,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         {
             var note = await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false);
             var later = Replaces ? "Values that the application adds before this has ended are deleted too. " : "";
-            call.Confirm($"{summary}\n{later}{Unindexed(definition)}{note}");
+            call.Confirm($"{summary}\n{later}{Unindexed(definition)}{note}{Mistyped}");
         }
 
         return new() { Count = 0, Message = $"Nothing needs to be changed. {summary}" };
@@ -124,7 +133,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         ? ""
         : $"Index entries are lacking for {Counted(_unindexed, "value")}. {CollectionRepairs.WhenIndexed(definition)}";
 
-    /// <summary>The definition of a new collection. It is stored only if the call is confirmed.</summary>
+    /// <summary>The definition of a new collection. The first pass does not store it.</summary>
     private async Task<StoredCollection> CreateAsync(StoredCollection? dropped)
     {
         if (dropped is null && await store.HasValuesAsync(call.Cancellation).ConfigureAwait(false))
@@ -144,7 +153,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var definition = header.Indexes.Aggregate(
             (dropped ?? new(1, [])) with { Layout = CollectionLayout.Local },
             (next, index) => next.With(TextKeys.CheckedName(index.Name, "an index"), index.Kind, index.IsComplete));
-        if (!call.IsConfirmed)
+        if (!writes)
         {
             return definition;
         }
@@ -154,36 +163,21 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         return (await store.ReadDefinitionAsync(call.Cancellation).ConfigureAwait(false))!;
     }
 
-    /// <summary>Of two lines with the same ID, the later one counts.</summary>
-    private static async Task<(Dictionary<Key, ExportedValue> Values, bool IsLast)> NextValuesAsync(
-        IAsyncEnumerator<ExportLine> lines)
+    private static (Key Id, ExportedValue Value) ValueOf(ExportLine line)
     {
-        var (values, bytes) = (new Dictionary<Key, ExportedValue>(), 0);
-        while (values.Count < ValuesAtOnce && bytes < BytesAtOnce)
+        var value = line.Value ?? throw new ArgumentException("The export of a collection can have only values.");
+        try
         {
-            if (!await lines.MoveNextAsync().ConfigureAwait(false) || lines.Current.End == true)
-            {
-                return (values, true);
-            }
-
-            var value = lines.Current.Value
-                ?? throw new ArgumentException("The export of a collection can have only values.");
-            try
-            {
-                bytes += value.Bytes.Length;
-                values[CollectionPages.IdOf(value.Id)] = value;
-            }
-            catch (ArgumentException invalid)
-            {
-                throw new ArgumentException(
-                    $"The file's value {Quoted(value.Id)} is not valid. {invalid.Message}", invalid);
-            }
+            _ = value.Bytes;
+            return (CollectionPages.IdOf(value.Id), value);
         }
-
-        return (values, false);
+        catch (ArgumentException invalid)
+        {
+            throw new ArgumentException($"The file's value {Quoted(value.Id)} is not valid. {invalid.Message}", invalid);
+        }
     }
 
-    private async Task TakeAsync(StoredCollection definition, Dictionary<Key, ExportedValue> values)
+    private async Task TakeAsync(StoredCollection definition, List<(Key Id, ExportedValue Value)> values)
     {
         if ((_values += values.Count) > ReplacedMax && Replaces)
         {
@@ -192,7 +186,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         List<ExportedValue> wanted = [];
-        var stored = store.GetManyAsync(values.Keys.Select(id => store.Keys.Value(id.Span)), call.Cancellation);
+        var stored = store.GetManyAsync(values.Select(one => store.Keys.Value(one.Id.Span)), call.Cancellation);
         await foreach (var ((id, value), found) in values.ToAsyncEnumerable().Zip(stored).ConfigureAwait(false))
         {
             if (Replaces)
@@ -209,7 +203,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         await call.ReserveAsync(8L * _imported.Count).ConfigureAwait(false);
-        var areStored = call.IsConfirmed ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
+        var areStored = writes ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
         foreach (var (value, _) in wanted.Zip(areStored).Where(one => !one.Second))
         {
             var hasSpace = _deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax;
@@ -227,11 +221,30 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
         CollectionWriter.Checked(store, definition, id, value.Bytes, known);
         _unindexed += known.Count < definition.Indexes.Length ? 1 : 0;
-        var isMeantAsJson = old is { } bytes ? JsonChanges.FaultOf(bytes) is null : value.Bytes.Span is [(byte)'{', ..];
-        return known.Count == 0 && isMeantAsJson && JsonChanges.FaultOf(value.Bytes) is { } fault
-            ? throw new ArgumentException(
-                $"The payload of the file's value {Quoted(value.Id)} is not valid JSON: {fault}.")
-            : value;
+        if (known.Count > 0)
+        {
+            _model ??= value.Bytes;
+            return value;
+        }
+
+        // A collection of strings can have some that are JSON by chance, so only an object shows what is meant.
+        var like = old ?? _model;
+        var isLikeJson = like is { } bytes && (old is not null || bytes.Span is [(byte)'{', ..])
+            && JsonChanges.FaultOf(bytes) is null;
+        if ((isLikeJson || (old is null && value.Bytes.Span is [(byte)'{', ..]))
+            && JsonChanges.FaultOf(value.Bytes) is { } fault)
+        {
+            throw new ArgumentException(
+                $"The payload of the file's value {Quoted(value.Id)} is not valid JSON: {fault}.");
+        }
+
+        if (isLikeJson && JsonChanges.Describe(like!.Value, value.Bytes, onlyTypes: true) is { Length: > 0 } changes)
+        {
+            _mistyped.Add(value.Id);
+            _firstTypeChange ??= changes;
+        }
+
+        return value;
     }
 
     private List<IndexFields> FieldsOf(StoredCollection definition, ExportedValue value) =>

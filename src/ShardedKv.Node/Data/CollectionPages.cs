@@ -19,12 +19,17 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
     private readonly long _offset =
         call[QueryNames.After] is null ? Math.Min(call.NumberOf(QueryNames.Offset) ?? 0, int.MaxValue) : 0;
 
+    /// <summary>Names the values that the application has failed to index.</summary>
+    private string? Failure { get; init; }
+
     public static async Task<ValuesDocument> ReadAsync(DataCall call)
     {
         for (Revision? tried = null; ;)
         {
             var (store, definition) = await call.CollectionAsync().ConfigureAwait(false);
-            var pages = new CollectionPages(call, store, definition);
+            var note = await new CollectionNotes(store).ReadAsync(NoteKind.FailedBuild, call.Cancellation)
+                .ConfigureAwait(false);
+            var pages = new CollectionPages(call, store, definition) { Failure = note?.Text };
             if (pages.QueryOf() is not { } query)
             {
                 return await pages.ListAsync().ConfigureAwait(false);
@@ -214,6 +219,8 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
             }
         }
 
+        var isNamed = Failure?.Contains($"'{TextKeys.Excerpt(id)}'", StringComparison.Ordinal) == true;
+        document.Problem = isNamed && document.Indexed.Count < definition.Indexes.Length ? Failure : null;
         var bytesMax = call.IsTrue(QueryNames.Whole) ? StoreLimits.ValueBytesCeiling : JournalRoutes.PayloadBytesMax;
         return PayloadText.Fill(document, value.Payload, bytesMax);
     }

@@ -13,8 +13,7 @@ namespace ShardedKv.Node.Data;
 internal static class CollectionRepairs
 {
     private const string LookupsMayFail =
-        "If the application cannot deserialize the value, all its lookups in this collection fail until you correct "
-        + "that. ";
+        "If the application cannot deserialize the value, the lookups that find it fail until you correct that. ";
 
     public static async Task<RepairDocument> PutAsync(DataCall call, ReadOnlyMemory<byte> payload)
     {
@@ -22,11 +21,7 @@ internal static class CollectionRepairs
         var (id, named) = (CollectionPages.IdOf(call[QueryNames.Id]!), NameOfValue(call, store));
         CheckPut(store, definition, payload.Length, known: 0);
         var (before, revision) = await ReadAsync(call, store, id).ConfigureAwait(false);
-
-        // Another value shows what the collection's values are like.
-        var model = before?.Payload
-            ?? await store.ValuesAsync(new Scan(store.Keys.Values) { Limit = 1 }, call.Cancellation)
-            .Select(row => (ReadOnlyMemory<byte>?)row.Stored.Payload).FirstOrDefaultAsync().ConfigureAwait(false);
+        var model = before?.Payload ?? await ModelAsync(call, store).ConfigureAwait(false);
         var changes = "";
         if (model is { } json && JsonChanges.FaultOf(json) is null)
         {
@@ -140,10 +135,15 @@ internal static class CollectionRepairs
         }
     }
 
+    /// <summary>Any stored value, which shows what the collection's values are like; null if it has none.</summary>
+    public static ValueTask<ReadOnlyMemory<byte>?> ModelAsync(DataCall call, CollectionStore store) =>
+        store.ValuesAsync(new Scan(store.Keys.Values) { Limit = 1 }, call.Cancellation)
+            .Select(row => (ReadOnlyMemory<byte>?)row.Stored.Payload).FirstOrDefaultAsync();
+
     /// <summary>A sentence about values that were stored without their fields, or nothing.</summary>
     public static string WhenIndexed(StoredCollection definition) => definition.Indexes.IsEmpty ? ""
-        : "The application's lookups see the change at once. WithCollection updates the indexes within 30 s; a "
-        + "program without it must call BuildIndexesAsync. "
+        : "The application's lookups see the change at once. An application that has registered the collection "
+        + "updates the indexes within 30 s. "
         + (definition.Indexes.Any(index => index.IsUnique)
             ? "Only then is a changed unique field checked, and health warns if it is repeated. "
             : "");
@@ -218,7 +218,7 @@ internal static class CollectionRepairs
         if (call.NumberOf(QueryNames.Revision) is { } expected && (found?.Revision.Value ?? 0) != expected)
         {
             throw Refused(expected == 0
-                ? "A value with this ID has been added meanwhile. Read it first."
+                ? "A value with this ID exists, or has been added meanwhile. Open it to change it."
                 : $"The value has {(found is null ? "been deleted" : "changed")} since revision {expected}. Read it "
                     + "again.");
         }

@@ -16,7 +16,7 @@ namespace ShardedKv.Node.Data;
 internal sealed class DataOverview(DataCall call, DataSizes sizes)
 {
     private const string Waiting =
-        "Some values wait to be indexed by a program that has this index, and WithCollection or BuildIndexesAsync.";
+        "Some values wait to be indexed by an application that has this index, and has registered the collection.";
 
     private readonly StoreCalls _store = call.Unchecked;
     private readonly string _prefix = call[QueryNames.Name] ?? call[QueryNames.Prefix] ?? "";

@@ -14,11 +14,11 @@ using static ShardedKv.Node.Data.DataCall;
 
 namespace ShardedKv.Node.Data;
 
-/// <summary>Imports one entity, and erases one. Without a confirmation it makes the same checks, and writes nothing.
-/// </summary>
+/// <summary>Imports one entity, and erases one.</summary>
 /// <remarks>Two histories are never mixed. What the journal has of the entity must be exactly the beginning of the
 /// export, which also lets an interrupted import go on. Anything else has to be erased first.</remarks>
-internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader header)
+/// <param name="writes">False in the first pass, which makes all checks and asks for the confirmation.</param>
+internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader header, bool writes)
 {
     private const int EventsAtOnce = 500;
     private const int BytesAtOnce = 512 << 10;
@@ -42,11 +42,9 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     private string Amount => $"{Counted(_events, "event")} and {Counted(_snapshots, "snapshot")}";
 
-    /// <param name="lines">It stands at the header.</param>
-    /// <param name="source">Begins a sentence, such as "The export".</param>
-    public static async Task<RepairDocument> RunAsync(DataCall call, IAsyncEnumerator<ExportLine> lines, string source)
+    public static async Task<RepairDocument> RunAsync(DataCall call, StagedExport export)
     {
-        var header = lines.Current.Entity
+        var header = export.Header.Entity
             ?? throw new ArgumentException("This is the export of a collection, and not of an entity.");
         if (header is not { HighestSequenceNr: >= 0, Partitions: > 0 and <= JournalKeys.PartitionsMax })
         {
@@ -55,9 +53,14 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
         var name = call.JournalName(header.Journal);
         call.Audited[QueryNames.Id] = header.PersistenceId;
+        await export.StageAsync().ConfigureAwait(false);
         var journal = await JournalBrowser.OpenAsync(call.Store, name).ConfigureAwait(false);
-        return await new EntityImport(call, journal?.Keys ?? new(name, header.Partitions), header)
-            .RunAsync(lines, source, isNewJournal: journal is null).ConfigureAwait(false);
+        return await PassAsync(writes: false).ConfigureAwait(false)
+            ?? (await PassAsync(writes: true).ConfigureAwait(false))!;
+
+        Task<RepairDocument?> PassAsync(bool writes) =>
+            new EntityImport(call, journal?.Keys ?? new(name, header.Partitions), header, writes)
+                .RunAsync(export, isNewJournal: journal is null);
     }
 
     public static async Task<RepairDocument> EraseAsync(DataCall call)
@@ -103,7 +106,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     private static string NameOf(ExportLine line) =>
         line.Event is { } one ? $"event {one.SequenceNr}" : $"snapshot {line.Snapshot!.SequenceNr}";
 
-    private async Task<RepairDocument> RunAsync(IAsyncEnumerator<ExportLine> lines, string source, bool isNewJournal)
+    /// <returns>Null if the first pass has found work, and that is confirmed.</returns>
+    private async Task<RepairDocument?> RunAsync(StagedExport export, bool isNewJournal)
     {
         var head = await _store.HeadOfAsync(_entity).ConfigureAwait(false);
         _head = head?.Highest;
@@ -111,7 +115,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         var erased = replaces && _head is { } highest
             ? await StoredAsync(_store, _entity, highest).ConfigureAwait(false)
             : null;
-        if (call.IsConfirmed && (isNewJournal || replaces))
+        if (writes && (isNewJournal || replaces))
         {
             // The erasure also runs for an unknown entity, because an earlier one may have been interrupted.
             await (isNewJournal
@@ -126,8 +130,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         var mustEndLater = replaces && _author.Life == 0 && _head >= header.HighestSequenceNr;
         var last = mustEndLater ? _head!.Value + 1 : header.HighestSequenceNr;
         _head = replaces ? null : _head;
-        call.BeginStep(call.IsConfirmed ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
-        await ReadAsync(lines).ConfigureAwait(false);
+        call.BeginStep(writes ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
+        await ReadAsync(export).ConfigureAwait(false);
         if (wasKnown && !replaces && _events + _snapshots == 0 && _head == header.HighestSequenceNr)
         {
             return new() { Count = 0, Message = $"Nothing was changed, because {Named} is like that already." };
@@ -135,7 +139,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
         var projections = await ProjectionRows.NamesAsync(_store, keys.Name).ToListAsync().ConfigureAwait(false);
         call.Confirm(
-            $"{source} adds {Amount} to {Named}. "
+            $"{export.Name} adds {Amount} to {Named}. "
             + (isNewJournal ? "The store has no such journal yet, so it is created. " : "")
             + (erased is null ? "" : $"What is stored of it now is erased first: {erased}. ")
             + (_firstGap is { } gap ? $"Event {gap} is missing, and no snapshot covers it. " : "")
@@ -144,6 +148,11 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 ? ""
                 : $"These projections get the events as new ones: {QuotedText.Listed(projections)}. "
                 + "Rebuild those that have handled them before, or they count twice."));
+        if (!writes)
+        {
+            return null;
+        }
+
         await FinishAsync(last).ConfigureAwait(false);
         var isIndexed = _events == 0 || await TryIndexAsync().ConfigureAwait(false);
         var note = isIndexed ? "" : " They get their offsets once an application uses the journal.";
@@ -168,7 +177,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         }
     }
 
-    private async Task ReadAsync(IAsyncEnumerator<ExportLine> lines)
+    private async Task ReadAsync(StagedExport export)
     {
         if (_head > header.HighestSequenceNr)
         {
@@ -182,10 +191,10 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         await using var disposing = stored.ConfigureAwait(false);
         var hasStored = await stored.MoveNextAsync().ConfigureAwait(false);
         var reached = 0L;
-        for (ExportLine? previous = null; await lines.MoveNextAsync().ConfigureAwait(false)
-            && lines.Current.End != true;)
+        ExportLine? previous = null;
+        await foreach (var line in export.RecordsAsync().ConfigureAwait(false))
         {
-            var line = previous = Checked(lines.Current, previous);
+            previous = Checked(line, previous);
             call.Advance(1);
             _firstGap ??= line.Event?.SequenceNr > reached + 1 ? reached + 1 : null;
             reached = Math.Max(reached, (line.Event ?? line.Snapshot)!.SequenceNr);
@@ -244,7 +253,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     private async Task AddAsync(ExportLine line)
     {
         (line.Event is null ? ref _snapshots : ref _events)++;
-        if (!call.IsConfirmed)
+        if (!writes)
         {
             return;
         }

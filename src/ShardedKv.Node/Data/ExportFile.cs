@@ -11,13 +11,25 @@ namespace ShardedKv.Node.Data;
 /// <summary>Writes and reads the lines of an export, and holds one at a time.</summary>
 internal static class ExportFile
 {
+    /// <summary>The first line that <c>skv collection list --csv</c> prints.</summary>
+    public const string ListingHeader = "id,value,id64,value64";
+
+    public const string Listing =
+        "This is a listing of a collection's values, which cannot be imported. To copy or edit a collection, use "
+        + "'skv collection export' and 'skv collection import'.";
+
     /// <summary>Leaves room for the escapes of the longest payload.</summary>
     private const int LineBytesMax = 4 * ExportLine.PayloadBytesMax;
 
     private const int ChunkBytes = 64 << 10;
 
     private const string NoExport =
-        "This is not the export of an entity or a collection. Plain keys are imported with 'skv import'.";
+        "This is not the export of an entity or a collection, which 'skv entity export' and 'skv collection export' "
+        + "write. Plain keys are imported with 'skv import'.";
+
+    /// <summary>It also recognizes one that a spreadsheet has saved with quotes or another separator.</summary>
+    public static bool IsListing(string start) => string.Concat(start.Take(64).Where(char.IsAsciiLetterOrDigit))
+        .StartsWith(ListingHeader.Replace(",", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Yields the text in pieces. Each is valid until the next is asked for.</summary>
     public static async IAsyncEnumerable<ReadOnlyMemory<byte>> WriteAsync(IAsyncEnumerable<ExportLine> lines)
@@ -59,7 +71,7 @@ internal static class ExportFile
         await using var disposing = lines.ConfigureAwait(false);
         for (var number = 1L; ; number++)
         {
-            var line = await NextAsync(lines, number).ConfigureAwait(false) ?? throw new ArgumentException(number == 1
+            var line = await NextAsync(lines, number, text).ConfigureAwait(false) ?? throw new ArgumentException(number == 1
                 ? "The file is empty."
                 : $"The file ends after record {number - 1}, and lacks its last line. Its export or its copy was cut "
                     + "off.");
@@ -72,7 +84,7 @@ internal static class ExportFile
 
             if (line.End == true)
             {
-                if (await NextAsync(lines, number + 1).ConfigureAwait(false) is not null)
+                if (await NextAsync(lines, number + 1, text).ConfigureAwait(false) is not null)
                 {
                     throw new ArgumentException(
                         $"The file goes on after its end in record {number}. Import each export by itself.");
@@ -85,7 +97,8 @@ internal static class ExportFile
         }
     }
 
-    private static async ValueTask<ExportLine?> NextAsync(IAsyncEnumerator<ExportLine?> lines, long number)
+    private static async ValueTask<ExportLine?> NextAsync(
+        IAsyncEnumerator<ExportLine?> lines, long number, MeasuredText text)
     {
         try
         {
@@ -101,11 +114,21 @@ internal static class ExportFile
         {
             throw new ArgumentException(
                 invalid is JsonException json
-                    ? FaultOf(json, number)
+                    ? MistakeIn(text.Start) ?? FaultOf(json, number)
                     : $"In or after record {number} of the file, a `payload64` or a field is not valid base64url.",
                 invalid);
         }
     }
+
+    /// <returns>What a file is that people take for an export; null if it is none of those.</returns>
+    private static string? MistakeIn(string start) =>
+        IsListing(start) ? Listing
+        : string.Concat(start.Where(one => !char.IsWhiteSpace(one))) is var bare
+            && (bare.StartsWith("[{\"entity\"", StringComparison.Ordinal)
+                || bare.StartsWith("[{\"collection\"", StringComparison.Ordinal))
+        ? "The export has been saved as one JSON list. Remove the brackets around its records, and the commas between "
+            + "them."
+        : null;
 
     /// <summary>The serializer's own message can quote a value, and names C# types.</summary>
     /// <param name="number">The record that was asked for. The serializer reads ahead, so the fault can be later.
@@ -127,7 +150,12 @@ internal static class ExportFile
     /// <summary>The serializer buffers a whole line, so this bounds and announces what it reads for one.</summary>
     private sealed class MeasuredText(StrictText text, Func<long, ValueTask> reserve) : Utf8Stream(text)
     {
+        private const int StartBytes = 64;
+
         private long _lineBytes;
+
+        /// <summary>The first characters of the text.</summary>
+        public string Start { get; private set; } = "";
 
         public void BeginLine() => _lineBytes = 0;
 
@@ -135,6 +163,7 @@ internal static class ExportFile
             Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
             var read = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            Start += Start.Length < StartBytes ? Encoding.UTF8.GetString(buffer.Span[..Math.Min(read, StartBytes)]) : "";
             await reserve((_lineBytes += read) <= LineBytesMax
                 ? _lineBytes
                 : throw new ArgumentException($"A record of the file has more than {LineBytesMax >> 20} MiB."))

@@ -13,17 +13,18 @@ internal static class Imports
     private static readonly OptionNames Names =
         OptionNames.CommandLine with { At = "'at'", Cluster = "skv's --from and --of-cluster" };
 
-    /// <param name="lines">It stands at the header.</param>
-    /// <param name="source">Where the lines come from, as a sentence begins.</param>
-    public delegate Task<RepairDocument> Import(DataCall call, IAsyncEnumerator<ExportLine> lines, string source);
+    public delegate Task<RepairDocument> Import(DataCall call, StagedExport export);
 
+    /// <param name="source">Where the lines come from, as a sentence begins.</param>
     public static async Task<RepairDocument> RunAsync(
         DataCall call, IAsyncEnumerable<ExportLine> export, Import import, string source)
     {
         var lines = export.GetAsyncEnumerator(call.Cancellation);
         await using var disposing = lines.ConfigureAwait(false);
         await lines.MoveNextAsync().ConfigureAwait(false);
-        return await import(call, lines, source).ConfigureAwait(false);
+        var staged = new StagedExport(call, lines, source);
+        await using var deleting = staged.ConfigureAwait(false);
+        return await import(call, staged).ConfigureAwait(false);
     }
 
     public static async Task<RepairDocument> FromBackupAsync(

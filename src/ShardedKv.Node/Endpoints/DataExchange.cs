@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -118,14 +117,9 @@ internal sealed class DataExchange(
     /// <summary>The export that the request's body has.</summary>
     public async IAsyncEnumerable<ExportLine> BodyAsync(DataCall call)
     {
-        // A short body is read first, so that a long erasure before its import can show progress.
         _awaitsBody = true;
-        var body = exchange.ContentLength <= UsualBytes
-            && await RequestBody.ReadAsync(exchange, UsualBytes).ConfigureAwait(false) is { } all
-            ? PipeReader.Create(new ReadOnlySequence<byte>(all))
-            : exchange.RequestBody;
-        _awaitsBody = body == exchange.RequestBody;
-        await foreach (var line in ExportFile.ReadAsync(body, ReserveAsync, call.Cancellation).ConfigureAwait(false))
+        await foreach (var line in ExportFile.ReadAsync(exchange.RequestBody, ReserveAsync, call.Cancellation)
+            .ConfigureAwait(false))
         {
             yield return line;
         }

@@ -24,10 +24,9 @@ internal sealed record StoredProjection(ProjectionRow Row, Revision Revision)
     public string? Obstacle => !Row.FoundKeys ? null
         : Row.Rival.Length > 0
         ? $"The prefix '{Row.ReadModelPrefix}' overlaps that of {Row.Rival}, so a rebuild of one would delete keys of "
-            + "the other. Give this one another prefix and call RebuildAsync, or delete one of them."
+            + "the other. Give this one another prefix and rebuild it, or delete one of them."
         : $"The prefix '{Row.ReadModelPrefix}' had keys before the projection's first event, so events could count "
-            + "twice. Call RebuildAsync to delete those keys, or ResumeAsync to keep them. 'skv projection' can do "
-            + "both.";
+            + "twice. Rebuild the projection to delete those keys, or resume it to keep them.";
 }
 
 /// <summary>Reads and changes what is stored about one projection.</summary>

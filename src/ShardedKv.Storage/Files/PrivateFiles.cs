@@ -16,6 +16,16 @@ internal static class PrivateFiles
 
     private const UnixFileMode NewDirectory = NewFile | UnixFileMode.UserExecute | UnixFileMode.GroupExecute;
 
+    /// <summary>A file that only this user can read, and that has no name where the system allows that.</summary>
+    public static FileStream Temporary()
+    {
+        var path = Path.GetTempFileName();
+        var file = new FileStream(
+            path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, 64 << 10, FileOptions.DeleteOnClose);
+        Patiently.Delete(path);
+        return file;
+    }
+
     /// <summary>Creates or empties a file for writing, without a buffer.</summary>
     public static FileStream Create(string path)
     {

@@ -27,6 +27,8 @@ public sealed class ExportFileTests
     [InlineData("", "is empty")]
     [InlineData("""{"key":"a","value":"b"}""", "'skv import'")]
     [InlineData("key,value", "'skv import'")]
+    [InlineData("\uFEFF\"id\";\"value\";\"id64\";\"value64\"\r\n1;2;;", "listing of a collection's values")]
+    [InlineData("[\n  " + Header + "," + End + "]", "as one JSON list")]
     [InlineData(Header + Value, "cut off")]
     [InlineData(Header + """{"value":{"id":"a","pay""", "Line 2")]
     [InlineData(Header + """{"value":{"id":"a","paylaod":"1"}}""" + End, "`value.paylaod`")]
@@ -39,6 +41,17 @@ public sealed class ExportFileTests
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => ReadAsync(Encoding.UTF8.GetBytes(text)));
 
         Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(0), InlineData(5_000)]
+    public async Task A_file_in_Windows_1252_is_refused_with_its_encoding(int linesBefore)
+    {
+        var before = string.Concat(Enumerable.Repeat(Value.Replace('ü', 'u') + "\n", linesBefore));
+
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(
+            () => ReadAsync(Encoding.Latin1.GetBytes(Header + before + Value + End)));
+
+        Assert.Contains($"line {linesBefore + 2} is not UTF-8. Save it as UTF-8", refusal.Message, StringComparison.Ordinal);
     }
 
     private static async Task<List<ExportLine>> ReadAsync(byte[] bytes) =>

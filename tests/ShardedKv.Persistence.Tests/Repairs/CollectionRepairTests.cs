@@ -133,6 +133,58 @@ public sealed class CollectionRepairTests(RepairedNode node)
             StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(3, "add"), InlineData(200, "add"), InlineData(20_000, "replace")]
+    public async Task An_import_checks_its_whole_file_first_and_the_last_line_of_an_ID_counts(int count, string mode)
+    {
+        var (name, filler) = ($"lines-{count}", new string('x', 60));
+        var import = $"collections/import?confirm=true&mode={mode}";
+        var lines = $$$"""{"collection":{"format":1,"name":"{{{name}}}","indexes":[],"count":{{{count}}}}}"""
+            + string.Concat(Enumerable.Range(0, count).Select(id => LineOf(id % 2 == 0 ? 0 : id % 400, filler)));
+
+        await node.PostAsync(400, import, lines + LineOf(1, "{") + """{"end":true}""");
+        Assert.Equal(0, await new KvCollection<string>(name).CountAsync(node.Client));
+        await node.PostAsync(200, import, lines + LineOf(0, "corrected") + """{"end":true}""");
+
+        Assert.Equal("corrected", await new KvCollection<string>(name).GetAsync(node.Client, "000"));
+
+        static string LineOf(int id, string text) => $$$"""{"value":{"id":"{{{id:D3}}}","payload":"{{{text}}}"}}""";
+    }
+
+    [Fact]
+    public async Task A_mistyped_value_is_announced_and_named_and_fails_only_the_lookups_that_find_it()
+    {
+        var users = await FillAsync("mistyped", node.Client);
+        var edited = (await node.TextAsync("collections/export?collection=mistyped"))
+            .Replace("""age\":1}""", """age\":\"1,5\"}""", StringComparison.Ordinal)
+            .Replace("8@x", "eight@x", StringComparison.Ordinal);
+        const string import = "collections/import?mode=overwrite";
+        Assert.Matches("types than before: 1 \\('1'\\).*\n- age is a string", await node.PostAsync(409, import, edited));
+        await node.PostAsync(200, $"{import}&confirm=true", edited);
+
+        await Assert.ThrowsAsync<KvValueException>(() => users.BuildIndexesAsync(node.Client));
+
+        Assert.Equal("8", await IdsAsync(users, "index=mail&is=eight%40x"));
+        Assert.Equal(5, await users.FindAsync(node.Client, ByWord.Is("Rome")).CountAsync());
+        await Assert.ThrowsAsync<KvValueException>(
+            async () => await users.FindAsync(node.Client, ByMail.Is("1@x")).ToListAsync());
+        var page = (await node.GetAsync("values?collection=mistyped&from=1&to=2"))["values"]!;
+        Assert.Contains("cannot be read as User", $"{page[0]!["problem"]}", StringComparison.Ordinal);
+        Assert.Null(page[1]!["problem"]);
+    }
+
+    [Fact]
+    public async Task A_listing_in_CSV_is_not_imported_as_plain_keys()
+    {
+        await FillAsync("listed", node.Client);
+        var file = node.Folder.Sub("listed.csv");
+        await File.WriteAllTextAsync(file, await node.SkvAsync(0, "collection", "list", "listed", "--csv"));
+
+        foreach (var command in new[] { ["import", file], new[] { "collection", "import", file, "--yes" } })
+        {
+            Assert.Contains("'skv collection export'", await node.SkvAsync(2, command), StringComparison.Ordinal);
+        }
+    }
+
     private static async Task<KvCollection<User>> FillAsync(string name, Core.Requests.IKvStore store)
     {
         var users = new KvCollection<User>(name, ByMail, ByAge, ByWord);

@@ -143,7 +143,8 @@ internal sealed class MatchReader<T>(KvCollection<T> collection, CollectionReade
                let index = pages.Definition.Find(name)!
                select value.KnownIn(pages.Definition, index, id) is { KnownNulls: not null } named
                    ? named
-                   : collection.Compute(_store, id, value, [index], isToBeStored: false)[0],
+                   : UnreadableValues.FieldsOf(
+                       value, one => collection.Compute(_store, id, one, [index], isToBeStored: false)[0]),
         ];
         return page.Query.PlacesOf(ValueEntries.LocalEntriesOf(known, withNulls: true), id.Span);
     }

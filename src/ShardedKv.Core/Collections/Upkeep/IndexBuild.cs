@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Core.Collections;
 
@@ -9,12 +10,18 @@ namespace ShardedKv.Core.Collections;
 /// leaves a value that does not cover it. So one pass that begins afterwards completes it.</remarks>
 internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore view, IProgress<long>? progress = null)
 {
+    /// <summary>After so many values whose fields cannot be computed, the fault is the program's, and a pass ends.
+    /// </summary>
+    private const int FailuresMax = 20;
+
     /// <summary>The collections in which a lookup of this process is covering values.</summary>
     private static readonly ConcurrentDictionary<(IKvStore Store, Key Name), bool> Covering = [];
 
     private readonly CollectionStore _store = view.Current;
     private readonly CollectionNotes _notes = new(view.Current);
     private readonly StepCount _done = new(progress);
+
+    private readonly ConcurrentDictionary<Key, KvValueException> _failures = [];
 
     /// <summary>The index for which a field was computed last, to name it if that fails.</summary>
     private string? _computed;
@@ -40,7 +47,9 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         }
         catch (KvException failure) when (_computed is { } index && failure is KvIndexException or KvValueException)
         {
-            var note = new CollectionNote(NoteKind.FailedBuild, Definitions.IndexIn(failure) ?? index, failure.Message);
+            var ids = QuotedText.Listed(_failures.Keys.Order().Select(id => $"'{TextKeys.Excerpt(id)}'"));
+            var text = _failures.Count > 1 ? $"{failure.Message} It fails for {ids}." : failure.Message;
+            var note = new CollectionNote(NoteKind.FailedBuild, Definitions.IndexIn(failure) ?? index, text);
             await _notes.WriteAsync(note, cancellation).ConfigureAwait(false);
             throw;
         }
@@ -55,7 +64,7 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         ? Task.CompletedTask
         : CoverAsync(CoverageLookups.Lacking(_store, numbers).ValuesAsync(cancellation), cancellation);
 
-    /// <summary>Does nothing if another caller of this process is at it, and gives up at the first failure.</summary>
+    /// <summary>Does nothing if another caller of this process is at it, and does not fail.</summary>
     public async Task TryCoverAsync(IEnumerable<ValueOfId> values, CancellationToken cancellation)
     {
         var name = (_store.Whole.Whole, _store.Keys.Name);
@@ -81,8 +90,12 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
     private static int[] NumbersOf(List<StoredIndex> indexes, Func<StoredIndex, bool> withNulls) =>
         [.. indexes.Select(index => index.Number), .. indexes.Where(withNulls).Select(index => index.NumberOfNulls)];
 
-    private Task CoverAsync(IAsyncEnumerable<ValueOfId> values, CancellationToken cancellation) =>
-        new ValueRewrites(_store, FieldsOf, _done).RunAsync(values, cancellation);
+    /// <summary>A value whose fields cannot be computed fails this only when the others are covered.</summary>
+    private async Task CoverAsync(IAsyncEnumerable<ValueOfId> values, CancellationToken cancellation)
+    {
+        await new ValueRewrites(_store, FieldsOf, _done).RunAsync(values, cancellation).ConfigureAwait(false);
+        _ = _failures.IsEmpty ? 0 : throw _failures.MinBy(one => one.Key).Value;
+    }
 
     /// <summary>This program's indexes that are new, and those that were built without their nulls. Rebuilding those
     /// gives every value a new revision, so it waits until the upgrade is final.</summary>
@@ -160,8 +173,17 @@ internal sealed class IndexBuild<T>(KvCollection<T> collection, CollectionStore 
         if (lacking is [.., var last])
         {
             _computed = last.Name;
-            named.RemoveAll(one => lacking.Contains(one.Index));
-            named.AddRange(collection.Compute(_store, id, value, lacking));
+            try
+            {
+                var computed = collection.Compute(_store, id, value, lacking);
+                named = [.. named.Where(one => !lacking.Contains(one.Index)), .. computed];
+                _failures.TryRemove(id, out _);
+            }
+            catch (KvValueException failure) when (_failures.Count < FailuresMax)
+            {
+                _failures[id] = failure;
+            }
+
             named.Sort((one, other) => definition.Indexes.IndexOf(one.Index) - definition.Indexes.IndexOf(other.Index));
         }
 
