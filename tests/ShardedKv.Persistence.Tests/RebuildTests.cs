@@ -172,6 +172,18 @@ public sealed class RebuildTests : ProjectionSpec
     }
 
     [Fact]
+    public async Task The_deletion_of_a_projection_that_has_never_run_leaves_the_keys_under_its_prefix()
+    {
+        await Seats.PutAsync(Store, "a", new(1));
+        Projections.Start(Log());
+        await FailureAsync();
+
+        await Projections.DeleteAsync("log", withReadModel: true);
+
+        Assert.Equal((1, 0), (await Seats.CountAsync(Store), (await Projections.ListAsync()).Count));
+    }
+
+    [Fact]
     public async Task A_projection_whose_offset_was_lost_begins_again()
     {
         Projections.Start(Log());

@@ -141,7 +141,7 @@ internal sealed class ProjectionCalls(
 
     public async Task<RepairDocument> DeleteAsync()
     {
-        var withReadModel = call.IsTrue(QueryNames.ReadModel);
+        var withReadModel = call.IsTrue(QueryNames.ReadModel) && stored.HasBegun;
         await _control.CheckDeletionAsync(stored, withReadModel).ConfigureAwait(false);
         if (withReadModel)
         {
@@ -152,7 +152,9 @@ internal sealed class ProjectionCalls(
 
         call.Confirm(
             $"This deletes the {_name} with its offsets and its list of skipped events"
-            + (withReadModel ? $", and {ReadModel}. " : ". Its read model stays. ")
+            + (withReadModel ? $", and {ReadModel}. "
+                : stored.HasBegun ? ". Its read model stays. "
+                : ". It has never run, so the keys under its prefix stay. ")
             + "A member that starts it afterwards begins a new one.");
         call.BeginStep("deleting");
         return await DoneAsync(_control.DeleteAsync(withReadModel), $"The {_name} has been deleted.")

@@ -182,7 +182,8 @@ public sealed class KvProjections
     /// Deletes what is stored about a projection, so that it is no longer listed and no events are kept for it. A
     /// member that starts it afterwards begins a new one.
     /// </summary>
-    /// <param name="withReadModel">Whether to delete the keys under its prefix too.</param>
+    /// <param name="withReadModel">Whether to delete the keys under its prefix too. They stay if the projection began
+    /// paused because of them, and has never run.</param>
     /// <exception cref="InvalidOperationException">
     /// A member still has the projection and it is not paused, or its read model cannot be deleted.
     /// </exception>

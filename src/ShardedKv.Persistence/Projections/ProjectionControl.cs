@@ -100,7 +100,7 @@ internal sealed class ProjectionControl(
                 + "Remove it from the application first, or pause it to delete it anyway.");
         }
 
-        if (withReadModel)
+        if (withReadModel && stored.HasBegun)
         {
             _ = stored.Row.ReadModelPrefix.Length > 0 ? 0 : throw new InvalidOperationException(
                 $"The projection '{_name}' has no ReadModelPrefix, so its keys are not known.");
@@ -117,7 +117,7 @@ internal sealed class ProjectionControl(
         {
             _ = left.Row.IsPaused ? 0 : throw new KvPersistenceException($"Another caller has resumed '{_name}'.");
             _ = await TryClearRebuildAsync(left).ConfigureAwait(false)
-                && (!withReadModel || await rows.ClearAsync(left).ConfigureAwait(false))
+                && (!withReadModel || !left.HasBegun || await rows.ClearAsync(left).ConfigureAwait(false))
                 && await rows.DeleteAsync(left).ConfigureAwait(false);
             await retries.PauseAsync(null, rows.Store.Cancellation).ConfigureAwait(false);
         }

@@ -20,6 +20,9 @@ internal sealed record StoredProjection(ProjectionRow Row, Revision Revision)
     public StoredProjection? Next =>
         Row is { Next: { } next, IsCopying: false, HasLeftovers: false } ? new(next, Revision) : null;
 
+    /// <summary>If it has never been allowed to begin, the keys under its prefix are somebody else's.</summary>
+    public bool HasBegun => !Row.FoundKeys;
+
     /// <summary>Why the projection has paused itself; null if it has not.</summary>
     public string? Obstacle => !Row.FoundKeys ? null
         : Row.Rival.Length > 0

@@ -102,8 +102,8 @@ public sealed class KvReminders
     public Task<bool> CancelAsync(string name, CancellationToken cancellation = default) =>
         TransactAsync(transaction => CancelInAsync(transaction, name), cancellation);
 
-    /// <summary>Deletes a reminder when the transaction commits. It does nothing for an event that a projection
-    /// replays.</summary>
+    /// <summary>Deletes a reminder when the transaction commits. For an event that a projection replays, it does
+    /// nothing and returns false, so a read model must not depend on its result.</summary>
     /// <inheritdoc cref="CancelAsync"/>
     public Task<bool> CancelInAsync(KvTransaction transaction, string name)
     {
