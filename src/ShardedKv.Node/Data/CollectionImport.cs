@@ -227,18 +227,18 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             return value;
         }
 
-        // A collection of strings can have some that are JSON by chance, so only an object shows what is meant.
-        var like = old ?? _model;
-        var isLikeJson = like is { } bytes && (old is not null || bytes.Span is [(byte)'{', ..])
-            && JsonChanges.FaultOf(bytes) is null;
-        if ((isLikeJson || (old is null && value.Bytes.Span is [(byte)'{', ..]))
-            && JsonChanges.FaultOf(value.Bytes) is { } fault)
+        // Without an index, the values can be strings of which only some are JSON. So another one decides nothing.
+        var like = (old ?? _model) is { } bytes && JsonChanges.FaultOf(bytes) is null ? old ?? _model : null;
+        var isMeantAsJson = (like is not null && (old is not null || !definition.Indexes.IsEmpty))
+            || (old is null && value.Bytes.Span is [(byte)'{', ..]);
+        if (isMeantAsJson && JsonChanges.FaultOf(value.Bytes) is { } fault)
         {
             throw new ArgumentException(
                 $"The payload of the file's value {Quoted(value.Id)} is not valid JSON: {fault}.");
         }
 
-        if (isLikeJson && JsonChanges.Describe(like!.Value, value.Bytes, onlyTypes: true) is { Length: > 0 } changes)
+        if (isMeantAsJson && like is { } json
+            && JsonChanges.Describe(json, value.Bytes, onlyTypes: true) is { Length: > 0 } changes)
         {
             _mistyped.Add(value.Id);
             _firstTypeChange ??= changes;

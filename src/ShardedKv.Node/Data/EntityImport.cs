@@ -23,10 +23,14 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     private const int EventsAtOnce = 500;
     private const int BytesAtOnce = 512 << 10;
 
+    /// <summary>If the events have more tags, the plan names all projections.</summary>
+    private const int TagsKeptMax = 1_000;
+
     private readonly StoreCalls _store = call.Store;
     private readonly EntityKeys _entity = keys.Of(header.PersistenceId);
     private readonly EntityWriter _writer = new(call.Store, keys.Partitions.Length);
     private readonly List<NumberedEvent> _batch = [];
+    private readonly HashSet<string> _tags = [];
     private long _batchBytes;
     private long _snapshots;
     private long _events;
@@ -137,7 +141,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             return new() { Count = 0, Message = $"Nothing was changed, because {Named} is like that already." };
         }
 
-        var projections = await ProjectionRows.NamesAsync(_store, keys.Name).ToListAsync().ConfigureAwait(false);
+        var projections = await ProjectionRows.NamesAsync(_store, keys.Name).Where(GetsEventsAsync).ToListAsync()
+            .ConfigureAwait(false);
         call.Confirm(
             $"{export.Name} adds {Amount} to {Named}. "
             + (isNewJournal ? "The store has no such journal yet, so it is created. " : "")
@@ -158,6 +163,10 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         var note = isIndexed ? "" : " They get their offsets once an application uses the journal.";
         return new() { Count = _events, Message = $"Added {Amount} to {Named}.{note}" };
     }
+
+    private async ValueTask<bool> GetsEventsAsync(string projection, CancellationToken cancellation) =>
+        await new ProjectionRows(_store, new(keys.Name, projection)).ReadAsync().ConfigureAwait(false) is { } stored
+        && (stored.Tag is null || _tags.Count == TagsKeptMax || _tags.Contains(stored.Tag));
 
     /// <summary>A cluster that only receives copies has no application that gives the events their offsets.</summary>
     /// <returns>False if that has not ended in time.</returns>
@@ -239,6 +248,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                     ? "Its number is above the `highestSequenceNr` of the first line."
                 : record.Bytes.Length > ExportLine.PayloadBytesMax
                     ? $"It has more than {ExportLine.PayloadBytesMax >> 20} MiB."
+                : record.SerializerId is NamedTypes.SerializerId or Payloads.AkkaJsonId
+                    && JsonChanges.FaultOf(record.Bytes) is { } slip ? $"Its payload is not valid JSON: {slip}."
                 : record.Tags?.Length > Payloads.TagsMax ? $"It has more than {Payloads.TagsMax} tags."
                 : null;
             Array.ForEach(record.Tags ?? [], tag => JournalKeys.BytesOf(tag, IndexKeys.TagBytesMax, "tag"));
@@ -253,6 +264,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     private async Task AddAsync(ExportLine line)
     {
         (line.Event is null ? ref _snapshots : ref _events)++;
+        _tags.UnionWith((line.Event?.Tags ?? []).Take(TagsKeptMax - _tags.Count));
         if (!writes)
         {
             return;

@@ -17,7 +17,7 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
 {
     public const int TagsMax = 128;
 
-    private const int AkkaJsonId = 1;
+    public const int AkkaJsonId = 1;
 
     private readonly NamedTypes _named = NamedTypes.Of(system);
     private volatile bool _usesNames;

@@ -53,7 +53,7 @@ public sealed class DataRightsTests(SecuredNodes nodes)
         var token = await UserAsync("journal-writer", new { journal = "j", rights = new[] { "read", "write" } });
         var export = Encoding.UTF8.GetBytes($$$"""
             {"entity":{"format":1,"journal":"j","persistenceId":"a","highestSequenceNr":1,"partitions":2}}
-            {"event":{"sequenceNr":1,"timestamp":"2027-01-01T00:00:00+00:00","serializerId":1,"manifest":"","writer":"","payload":"{{{new string('x', 300_000)}}}"}}
+            {"event":{"sequenceNr":1,"timestamp":"2027-01-01T00:00:00+00:00","serializerId":4,"manifest":"","writer":"","payload":"{{{new string('x', 300_000)}}}"}}
             {"end":true}
             """);
 

@@ -151,6 +151,20 @@ public sealed class CollectionRepairTests(RepairedNode node)
     }
 
     [Fact]
+    public async Task Strings_come_back_although_another_one_is_JSON()
+    {
+        var notes = new KvCollection<string>("notes");
+        await notes.PutAsync(node.Client, "a", """{"is":"JSON"}""");
+        await notes.PutAsync(node.Client, "b", "plain");
+        var export = await node.TextAsync("collections/export?collection=notes");
+        await notes.DeleteAsync(node.Client, "b");
+
+        await node.PostAsync(200, "collections/import?confirm=true", export);
+
+        Assert.Equal("plain", await notes.GetAsync(node.Client, "b"));
+    }
+
+    [Fact]
     public async Task A_mistyped_value_is_announced_and_named_and_fails_only_the_lookups_that_find_it()
     {
         var users = await FillAsync("mistyped", node.Client);

@@ -69,6 +69,9 @@ public sealed class EntityRepairTests(RepairedNode node)
 
         await ImportAsync(400, "mode=replace&confirm=true", 4, "1 3 2");
         await node.PostAsync(400, "entities/import?mode=replace&confirm=true", Export(2, "1 2")[..^14]);
+        var asJson = Export(2, "1 2x").Replace("\"serializerId\":4", "\"serializerId\":1", StringComparison.Ordinal);
+        Assert.Contains("event 2 is not valid. Its payload is not valid JSON",
+            await node.PostAsync(400, "entities/import?mode=replace&confirm=true", asJson), StringComparison.Ordinal);
         Assert.Equal(Export(3, "1 2 3"), await node.TextAsync("entities/export?journal=mix&id=a"));
         Assert.Contains("erased first", await ImportAsync(409, "mode=replace", 3, "s3"), StringComparison.Ordinal);
         await ImportAsync(200, "mode=replace&confirm=true", 3, "s3");
