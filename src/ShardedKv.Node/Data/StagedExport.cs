@@ -69,7 +69,7 @@ internal sealed class StagedExport(DataCall call, IAsyncEnumerator<ExportLine> s
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 throw DataCall.Refused(
-                    $"The node cannot keep a copy of the export in its temporary folder, so nothing was changed. "
+                    "The node cannot keep a copy of the export in its temporary folder, so nothing was changed. "
                     + failure.Message);
             }
         }
@@ -92,11 +92,14 @@ internal sealed class StagedExport(DataCall call, IAsyncEnumerator<ExportLine> s
         {
             number++;
             call.Advance(1);
-            if (source.Current.Value?.Id is { } id)
+            var id = source.Current.Value?.Id;
+            if (string.CompareOrdinal(id, highest) > 0)
             {
-                var isInOrder = string.CompareOrdinal(id, highest) > 0;
-                highest = isInOrder ? id : highest;
-                await (isInOrder ? default : NoteAsync(id, number)).ConfigureAwait(false);
+                highest = id!;
+            }
+            else if (id is not null)
+            {
+                await NoteAsync(id, number).ConfigureAwait(false);
             }
 
             yield return source.Current;
