@@ -112,7 +112,7 @@ function stateOf(status, { operation, state, kind, reason, asked, warning }) {
   const wait = waitingFor && h('div', { class: 'hint reason' }, linked(`Waiting for ${waitingFor}.`));
   const draining = kind === 'drain' && state === 'pending'
     ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
-  return state === 'refused' ? reason === 'it was cancelled' ? 'cancelled' : [signOf('failure'), ` refused: ${reason}`]
+  return state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
     : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`, wait]
     : state === 'pending' ? [signOf('busy'), ' under way', wait]
     : [signOf('ok'), ' done', warning && h('div', { class: 'hint reason' }, warning)];

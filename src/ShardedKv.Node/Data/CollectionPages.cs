@@ -19,7 +19,7 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
     private readonly long _offset =
         call[QueryNames.After] is null ? Math.Min(call.NumberOf(QueryNames.Offset) ?? 0, int.MaxValue) : 0;
 
-    /// <summary>Names the values that the application has failed to index.</summary>
+    /// <summary>Why the application has last failed to index a value.</summary>
     private string? Failure { get; init; }
 
     public static async Task<ValuesDocument> ReadAsync(DataCall call)
@@ -219,8 +219,12 @@ internal sealed class CollectionPages(DataCall call, CollectionStore store, Stor
             }
         }
 
-        var isNamed = Failure?.Contains($"'{TextKeys.Excerpt(id)}'", StringComparison.Ordinal) == true;
-        document.Problem = isNamed && document.Indexed.Count < definition.Indexes.Length ? Failure : null;
+        if (Failure is not null
+            && definition.Indexes.Any(index => index.IsComplete && !document.Indexed.ContainsKey(index.Name)))
+        {
+            document.Problem = $"The application has not indexed this value. It reports: {Failure}";
+        }
+
         var bytesMax = call.IsTrue(QueryNames.Whole) ? StoreLimits.ValueBytesCeiling : JournalRoutes.PayloadBytesMax;
         return PayloadText.Fill(document, value.Payload, bytesMax);
     }
