@@ -9,6 +9,7 @@ using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Recoveries;
+using ShardedKv.Persistence.Repairs;
 using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Persistence;
@@ -30,7 +31,7 @@ internal sealed class JournalAccess
     private readonly StoreComparison? _stores;
     private readonly Lock _lock = new();
     private Task<OpenJournal>? _opening;
-    private volatile bool _hasRecovered;
+    private Task? _listening;
 
     public JournalAccess(ActorSystem system, JournalSettings settings, string path)
     {
@@ -81,22 +82,20 @@ internal sealed class JournalAccess
         return _stores is null || (opening.IsCompleted && _stores.IsClear) ? opening : CompareAsync(opening, _stores);
     }
 
-    /// <summary>Opens the journal for a recovery. The process's first one leaves a mark before it reads. So either a
-    /// restore finds the mark and is refused, or the mark and the recovery wait for that restore.</summary>
-    public async Task<OpenJournal> OpenToRecoverAsync(string persistenceId)
+    /// <summary>Opens the journal for a recovery. Before the process's first one, it begins to listen for repairs.
+    /// </summary>
+    public async Task<OpenJournal> OpenToRecoverAsync()
     {
         var open = await OpenAsync().ConfigureAwait(false);
-        if (!_hasRecovered)
+        Task listening;
+        lock (_lock)
         {
-            var mark = new Transaction([], [new Put(Keys.Of(persistenceId).Partition.Recovered, default)], []);
-
-            // A member that cannot write must still recover its actors.
-            var reply = await (open.Store with { WaitsForSpace = false }).AskAsync(mark).ConfigureAwait(false);
-            _hasRecovered = reply is TransactionDone or ReadOnly or Rejected
-                ? true
-                : throw KvPersistenceException.Of("Cannot read from the store", reply);
+            listening = _listening is null or { IsFaulted: true }
+                ? _listening = Task.Run(() => ListenAsync(open.Store))
+                : _listening;
         }
 
+        await listening.ConfigureAwait(false);
         return open;
     }
 
@@ -182,6 +181,13 @@ internal sealed class JournalAccess
             Background.Run(async stop => await new KeptEvents(store.WithoutTimeout with { Cancellation = stop }, Keys)
                 .ConfigureAsync(Settings).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
         }
+    }
+
+    private async Task ListenAsync(StoreCalls store)
+    {
+        var listener = new RepairListener(Keys.Index, Recoveries, Logging.GetLogger(_system, typeof(RepairListener)));
+        await listener.JoinAsync(store).ConfigureAwait(false);
+        Background.Run(stop => listener.RunAsync(store with { Cancellation = stop }));
     }
 
     private async Task<OpenJournal> PrepareAsync()

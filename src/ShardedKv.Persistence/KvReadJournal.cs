@@ -10,6 +10,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
+using ShardedKv.Persistence.Repairs;
 
 namespace ShardedKv.Persistence;
 
@@ -51,11 +52,13 @@ public sealed class KvReadJournal :
     public static Config DefaultConfiguration() => ShardedKvPersistence.DefaultConfiguration();
 
     /// <summary>
-    /// Erases persistence IDs with their events, snapshots, tags and index entries. Stop their actors first. A call
-    /// reads the journal's whole index once, however many IDs it has. Backups and read models are not changed.
+    /// Erases persistence IDs with their events, snapshots, tags and index entries. Their running actors are restarted,
+    /// and are then empty. A call reads the journal's whole index once, however many IDs it has. Backups and read
+    /// models are not changed.
     /// </summary>
     /// <exception cref="ArgumentException">An ID is empty or longer than 1,024 bytes. Nothing was erased.</exception>
-    /// <exception cref="KvPersistenceException">The erasure is incomplete. Repeat the call.</exception>
+    /// <exception cref="KvPersistenceException">The erasure is incomplete. Repeat the call, because the actors cannot
+    /// recover until then.</exception>
     public async Task EraseAsync(IEnumerable<string> persistenceIds, CancellationToken cancellation = default)
     {
         EntityKeys[] entities = [.. persistenceIds.Distinct().Select(_journal.Keys.Of)];

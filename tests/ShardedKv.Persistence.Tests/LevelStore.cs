@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 
@@ -15,6 +16,18 @@ internal sealed class LevelStore(IKvStore store) : IKvStore, IStoreInternals
     /// <summary>Can answer a request in the store's place.</summary>
     public Func<KvRequest, KvReply?> Instead { get; set; } = _ => null;
 
+    /// <summary>For a process that hears of no repair, as if it were cut off, and so keeps its outdated actors.</summary>
+    public static LevelStore Deaf(IKvStore store) => new(store)
+    {
+        Instead = request => request switch
+        {
+            Transaction { Then: [Put { ExpiresAfter: not null } put] } when IsNews(put.Key) =>
+                new Rejected(RejectReason.Forbidden, "it is deaf"),
+            Watch { Range.From: { } from } when IsNews(from) => new Unavailable("it is deaf"),
+            _ => null,
+        },
+    };
+
     public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
         var reply = Instead(request) ?? await store.AskAsync(request, deadline, cancellation);
@@ -23,4 +36,6 @@ internal sealed class LevelStore(IKvStore store) : IKvStore, IStoreInternals
     }
 
     public Task<int?> GetLevelAsync(CancellationToken cancellation) => Task.FromResult<int?>(Level);
+
+    private static bool IsNews(Key key) => key.Span.IndexOf("{index}v"u8) >= 0;
 }

@@ -7,6 +7,7 @@ using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Tests.Entities;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
@@ -118,13 +119,17 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task An_actor_that_has_recovered_makes_the_restore_name_the_setting(bool overwrite)
+    public async Task Actors_that_have_recovered_have_the_restored_state_at_their_next_message(bool overwrite)
     {
-        await BackUpSourceAsync();
+        await BackUpSourceAsync(source => new Diary(source.System, "diary").WriteAsync("a*b"));
         var copy = await OpenAsync();
-        await new JournalDriver(copy.System, "p0").Replay();
+        Diary[] actors = [new(copy.System, "diary"), .. Enumerable.Range(0, 16).Select(id => new Diary(copy.System, $"{id}"))];
+        Assert.Equal("", string.Concat(await Task.WhenAll(actors.Select(actor => actor.ReadAsync()))));
 
-        await IsRefusedAsync(copy, overwrite, "already recovered.*Nothing was changed.*restore-on-start");
+        await copy.Node.Operator.RestoreAsync(FromBackup with { Overwrite = overwrite });
+
+        Assert.Equal("a*b", await actors[0].ReadAsync());
+        await Task.WhenAll(actors.Select(actor => actor.WriteAsync("c")));
     }
 
     [Fact]
@@ -173,7 +178,7 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
         await InterruptAsync(copy);
         var held = (await copy.Node.Operator.KnownRecordAsync())!.HeldFor!;
         Assert.Null(await copy.Node.Origin.HoldAsync(held, isOn: false, default));
-        await new JournalDriver(copy.System, "p0").Replay();
+        await new Diary(copy.System, "newcomer").WriteAsync("a");
 
         foreach (var overwrite in (bool[])[false, true])
         {

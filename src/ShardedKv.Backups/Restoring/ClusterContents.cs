@@ -26,7 +26,7 @@ internal sealed class ClusterContents(BackedUpJournals backup)
     /// <summary>One of the backup's journals that has events or snapshots here.</summary>
     public string? UsedJournal { get; private set; }
 
-    /// <summary>One of the backup's journals from which a persistent actor has recovered here.</summary>
+    /// <summary>One of the backup's journals from which an actor of a running process has recovered here.</summary>
     public string? RecoveredJournal { get; private set; }
 
     /// <summary>One of the backup's journals that has another number of partitions here.</summary>
@@ -98,7 +98,7 @@ internal sealed class ClusterContents(BackedUpJournals backup)
             case 'b' or 'd' or 'e' or 'g' or 'h' or 'i' or 'o' or 's' or 't' or 'y':
                 UsedJournal = layout is null ? UsedJournal : key.Journal;
                 return true;
-            case 'v' when layout is not null:
+            case 'v' when layout is not null && !key.Rest.IsEmpty:
                 RecoveredJournal = key.Journal;
                 break;
 

@@ -6,7 +6,7 @@ namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Brings a running application into the state of one that was founded with <c>restore-on-start</c>: it serves
 /// nothing, its jobs have stopped, and nothing is left of what they have stored.</summary>
-internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, TimeProvider time)
+internal sealed class RestoreHold(IBackupCluster cluster, int level, ShowProgress show, TimeProvider time)
 {
     /// <summary>The hold has this long to reach every node and client. One that writes later is found out when the
     /// cluster is compared with the backup.</summary>
@@ -35,7 +35,7 @@ internal sealed class RestoreHold(IBackupCluster cluster, ShowProgress show, Tim
             var contents = await shards
                 .ContentsAsync(backup, RestoreRun.WrittenOf(headers, except: null), overwrite, cancellation)
                 .ConfigureAwait(false);
-            RestoreRefusals.CheckContents(backup, contents, overwrite);
+            RestoreRefusals.CheckContents(backup, contents, overwrite, level);
             if (contents.UsedJournal is { } journal)
             {
                 throw RestoreRefusals.OtherEvents(journal);

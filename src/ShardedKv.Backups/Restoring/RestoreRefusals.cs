@@ -40,14 +40,15 @@ internal static class RestoreRefusals
     }
 
     /// <summary>Checks that the cluster will be an exact copy, provided that it is held.</summary>
-    public static void CheckContents(VerifiedBackup backup, ClusterContents contents, bool overwrite)
+    public static void CheckContents(VerifiedBackup backup, ClusterContents contents, bool overwrite, int level)
     {
         if (contents.ShardWithData is { } shard && !overwrite)
         {
             throw NotEmpty(backup, shard);
         }
 
-        if (contents is { UsedJournal: null, RecoveredJournal: { } recovered })
+        // From that level on, the actors are fenced and restarted.
+        if (contents is { UsedJournal: null, RecoveredJournal: { } recovered } && level < FeatureLevels.Entities)
         {
             throw Refused(
                 $"a persistent actor has already recovered from the journal '{recovered}', and would not learn of its "

@@ -84,8 +84,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             : null;
         if (way.Holds && !IsHolding)
         {
-            await new RestoreHold(cluster, show, Time).BeginAsync(backup, plans, overwrite, cancellation)
-                .ConfigureAwait(false);
+            await new RestoreHold(cluster, target.FeatureLevel, show, Time)
+                .BeginAsync(backup, plans, overwrite, cancellation).ConfigureAwait(false);
             IsHolding = true;
             headers = await _target.HeadersAsync(plans, cancellation).ConfigureAwait(false);
         }
@@ -140,7 +140,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
             throw RestoreRefusals.Abandoned();
         }
 
-        RestoreRefusals.CheckContents(backup, contents, overwrite);
+        RestoreRefusals.CheckContents(backup, contents, overwrite, target.FeatureLevel);
         holds &= contents.UsedJournal is null || target.HeldFor is not null;
         if (!holds && isOfApplication)
         {

@@ -73,10 +73,12 @@ internal sealed class DataRepairVerb
                     "Not confirmed, so nothing was changed. In a script, use --yes.", ExitCode.Refused);
             }
 
+            // A script has seen no plan, and must not fail because a busy entity has changed since.
+            var seen = arguments.GetValue(_yes) ? null : plan.Revision;
             var confirmed = targetOf(
             [
                 .. always, (QueryNames.Confirm, "true"), (QueryNames.At, plan.At),
-                (QueryNames.Revision, plan.Revision?.ToString(CultureInfo.InvariantCulture)),
+                (QueryNames.Revision, seen?.ToString(CultureInfo.InvariantCulture)),
             ]);
             try
             {

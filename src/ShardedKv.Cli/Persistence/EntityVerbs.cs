@@ -67,6 +67,11 @@ internal static class EntityVerbs
                 (QueryNames.Limit, RowsMax));
             await foreach (var (number, page) in pages.Index().ConfigureAwait(false))
             {
+                if (number == 0 && page.Problem is { } problem)
+                {
+                    await ErrorOutput.LineAsync(MessageText.Report(problem)).ConfigureAwait(false);
+                }
+
                 var deleted = page.Events is [{ Large: null } first, ..] ? first.SequenceNr - 1
                     : page.Events is [] ? page.HighestSequenceNr : 0;
                 if (number == 0 && from is null && deleted > 0 && !verb.Report.WantsJson(arguments))

@@ -35,6 +35,9 @@ internal sealed class EventsDocument
     [Field("The sequence number of the actor's last event. Absent if the journal does not know the persistence ID.")]
     public long? HighestSequenceNr { get; set; }
 
+    [Field("Why the actor cannot recover. Absent if it can.")]
+    public string? Problem { get; set; }
+
     [Field("The events. Those that were deleted are left out.")]
     [JsonRequired]
     public EventDocument[] Events { get; set; } = [];

@@ -33,6 +33,9 @@ internal static class QueryNames
     public const string Number = "number";
     public const string Offset = "offset";
     public const string OfEvent = "event-offset";
+    public const string Plan = "plan";
+    public const string SkipUniqueCheck = "skip-unique-check";
+    public const string Warning = "warning";
     public const string Op = "op";
     public const string Order = "order";
     public const string Prefix = "prefix";

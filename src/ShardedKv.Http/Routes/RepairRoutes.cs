@@ -18,6 +18,7 @@ internal static class RepairRoutes
     public const string Overwrite = "overwrite";
     public const string Replace = "replace";
 
+    private const string Restarts = "A running actor is restarted.";
     private const string Repeatable = " If it is interrupted, run it again.";
 
     public static readonly Parameter Confirm =
@@ -44,9 +45,14 @@ internal static class RepairRoutes
         + "deletes all others.",
         Add, Overwrite, Replace);
 
+    private static readonly Parameter SkipUniqueCheck = Flag(
+        QueryNames.SkipUniqueCheck,
+        "Do not ask the running application for the unique fields of new or edited values. A field can then be "
+        + "repeated, which health reports once the application has indexed the value.");
+
     private static readonly Parameter Revision = new(
         Place.Query, QueryNames.Revision, ValueForms.Int64 with { Minimum = 0 },
-        "Refuse the change unless the value still has this revision, or with 0, unless it is absent.");
+        "Refuse the change unless its target still has this revision, or with 0, unless it is absent. A plan names it.");
 
     private static readonly Content Lines = new(LinesType, ValueForms.Bytes)
     {
@@ -59,21 +65,21 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute ImportEntity = Repair(
         "/v1/entities/import", "importEntity", "Import the export of a persistence ID",
-        "Stop its actor first. Projections get the imported events as new ones." + Repeatable,
-        Text(QueryNames.Journal, "The journal. The default is the one that the export names."), EntityMode, Confirm)
-        with
+        Restarts + " Projections get only the events that the journal has not had." + Repeatable,
+        Text(QueryNames.Journal, "The journal. The default is the one that the export names."), EntityMode,
+        Revision, Confirm) with
     { Body = Lines };
 
     public static readonly HttpRoute RestoreEntity = Repair(
         "/v1/entities/restore", "restoreEntity", "Restore a persistence ID from a backup",
-        "Stop its actor first. This also needs the permission `backup`." + Repeatable,
-        PersistenceId, Journal, At, EntityMode, Confirm) with
+        Restarts + " This also needs the permission `backup`." + Repeatable,
+        PersistenceId, Journal, At, EntityMode, Revision, Confirm) with
     { Rule = RouteRule.RestorePart };
 
     public static readonly HttpRoute EraseEntity = Repair(
         "/v1/entities/erase", "eraseEntity", "Erase a persistence ID",
-        "Removes its events, snapshots and index entries for good. Stop its actor first." + Repeatable,
-        PersistenceId, Journal, Confirm);
+        "Removes its events, snapshots and index entries for good. " + Restarts + Repeatable,
+        PersistenceId, Journal, Revision, Confirm);
 
     public static readonly HttpRoute ExportCollection =
         Export("/v1/collections/export", "exportCollection", "Export a collection", Collection);
@@ -83,23 +89,23 @@ internal static class RepairRoutes
         "The collection serves meanwhile. The application indexes the values that were edited in the file."
         + Repeatable,
         Text(QueryNames.Collection, "The collection. The default is the one that the export names."), CollectionMode,
-        Confirm) with
+        SkipUniqueCheck, Confirm) with
     { Body = Lines };
 
     public static readonly HttpRoute RestoreCollection = Repair(
         "/v1/collections/restore", "restoreCollection", "Restore a collection from a backup",
         "The collection serves meanwhile. This also needs the permission `backup`." + Repeatable,
-        Collection, At, CollectionMode, Confirm) with
+        Collection, At, CollectionMode, SkipUniqueCheck, Confirm) with
     { Rule = RouteRule.RestorePart };
 
     public static readonly HttpRoute DropCollection = Repair(
         "/v1/collections/drop", "dropCollection", "Delete a collection and its values", Repeatable, Collection,
-        Confirm);
+        Revision, Confirm);
 
     public static readonly HttpRoute DropIndex = Repair(
         "/v1/collections/drop-index", "dropIndex", "Remove an index of a collection",
         "The values stay. A program that still defines the index adds it again." + Repeatable,
-        Collection, Required(QueryNames.Index, "The index's name.", "customer"), Confirm);
+        Collection, Required(QueryNames.Index, "The index's name.", "customer"), Revision, Confirm);
 
     public static readonly HttpRoute MigrateCollection = Repair(
         "/v1/collections/migrate", "migrateCollection", "Migrate a collection to local indexes now",
@@ -107,7 +113,7 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute PutValue = Repair(
         "/v1/values/put", "putValue", "Add or change a value of a collection",
-        "The application computes its index entries.", Collection, ValueId, Revision, Confirm) with
+        "The application computes its index entries.", Collection, ValueId, Revision, SkipUniqueCheck, Confirm) with
     { Body = Content.Bytes with { Description = "The value, as the application's serializer would write it." } };
 
     public static readonly HttpRoute DeleteValue = Repair(
@@ -131,7 +137,7 @@ internal static class RepairRoutes
     public static readonly HttpRoute RebuildProjection = Repair(
         "/v1/projections/rebuild", "rebuildProjection", "Have a projection handle all events again",
         "The application builds a new read model beside the old one, and then replaces that.", Projection, Journal,
-        Confirm);
+        Revision, Confirm);
 
     public static readonly HttpRoute CancelRebuild = Repair(
         "/v1/projections/cancel-rebuild", "cancelRebuild", "Cancel a projection's rebuild",
@@ -140,11 +146,13 @@ internal static class RepairRoutes
     public static readonly HttpRoute DeleteProjection = Repair(
         "/v1/projections/delete", "deleteProjection", "Delete a projection",
         "Remove it from the application first, or pause it.", Projection, Journal,
-        Flag(QueryNames.ReadModel, "Also delete the keys and the collections' values under its prefix."), Confirm);
+        Flag(QueryNames.ReadModel, "Also delete the keys and the collections' values under its prefix."), Revision,
+        Confirm);
 
     public static readonly HttpRoute DismissWarning = Repair(
         "/v1/projections/dismiss-warning", "dismissWarning", "Clear a projection's warning",
-        "A new cause brings it back.", Projection, Journal);
+        "A new cause brings it back.", Projection, Journal,
+        Text(QueryNames.Warning, "Refuse the change unless the warning still has this text."));
 
     public static readonly HttpRoute RetryReminders = Repair(
         "/v1/reminders/retry", "retryReminders", "Have failed reminders delivered again", "They keep their IDs.",
@@ -152,11 +160,11 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute RunReminder = Repair(
         "/v1/reminders/run", "runReminder", "Have a waiting reminder delivered now",
-        "A repeating one gets a further occurrence, and keeps its next time.", Queue, Reminder, Confirm);
+        "A repeating one gets a further occurrence, and keeps its next time.", Queue, Reminder, Revision, Confirm);
 
     public static readonly HttpRoute CancelReminder = Repair(
         "/v1/reminders/cancel", "cancelReminder", "Delete a waiting or failed reminder",
-        "A message that is on its way can still arrive.", Queue, Reminder, Confirm);
+        "A message that is on its way can still arrive.", Queue, Reminder, Revision, Confirm);
 
     public static readonly HttpRoute PauseQueue = Repair(
         "/v1/reminders/pause", "pauseReminders", "Pause a queue of reminders",

@@ -68,14 +68,16 @@ internal sealed class BackupExports(
             ?? throw Lacks($"journal named '{name}'");
         var entity = journal.Keys.Of(id);
         var (events, snapshots, shard) = (entity.Events.All, entity.Snapshots.All, ShardsOf(entity.Head));
-        await HoldAsync(shard, key => key == entity.Head || events.Contains(key) || snapshots.Contains(key))
+        var kept = entity.Partition.KeptRows;
+        bool HasEvents(Key key) => events.Contains(key) || (kept.Contains(key) && entity.Partition.IdOfEventRow(key) == id);
+        await HoldAsync(shard, key => key == entity.Head || HasEvents(key) || snapshots.Contains(key))
             .ConfigureAwait(false);
         if (!_held.ContainsKey(entity.Head))
         {
             throw Lacks($"persistence ID {DataCall.Quoted(id)} in the journal '{name}'");
         }
 
-        var blobs = _held.Select(row => events.Contains(row.Key) ? EventRow.Parser.ParseFrom(row.Value).Blob
+        var blobs = _held.Select(row => HasEvents(row.Key) ? EventRow.Parser.ParseFrom(row.Value).Blob
                 : snapshots.Contains(row.Key) ? SnapshotRow.Parser.ParseFrom(row.Value).Blob : null)
             .Where(blob => blob is { IsEmpty: false }).Select(blob => entity.Partition.Blob(blob!.Span)).ToHashSet();
         await HoldAsync(blobs.Count > 0 ? shard : [], blobs.Contains).ConfigureAwait(false);
@@ -95,9 +97,12 @@ internal sealed class BackupExports(
         Task.FromResult<KvReply>(request switch
         {
             Scan scan => PageOf(scan),
-            Get => _held.TryGetValue(request.Key, out var value) ? new Found(value, default) : new NotFound(),
+            Get => ValueOf(request.Key),
+            GetMany many => new ManyAnswered([.. many.Keys.Select(ValueOf)]),
             _ => throw new InvalidOperationException($"A backup cannot answer a {request.Type.Name} request."),
         });
+
+    private KvReply ValueOf(Key key) => _held.TryGetValue(key, out var value) ? new Found(value, default) : new NotFound();
 
     private RoutingKey ShardKeyOf(Key key) => RoutingKey.Of(key.Span, backup.Configuration.Limits.Hashing);
 

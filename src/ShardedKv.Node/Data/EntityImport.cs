@@ -5,20 +5,23 @@ using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
 using ShardedKv.Persistence;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Projections;
+using ShardedKv.Persistence.Repairs;
 using ShardedKv.Persistence.Snapshots;
 using ShardedKv.Persistence.Writes;
 using static ShardedKv.Node.Data.DataCall;
 
 namespace ShardedKv.Node.Data;
 
-/// <summary>Imports one entity, and erases one.</summary>
+/// <summary>Imports one entity.</summary>
 /// <remarks>Two histories are never mixed. What the journal has of the entity must be exactly the beginning of the
 /// export, which also lets an interrupted import go on. Anything else has to be erased first.</remarks>
-/// <param name="writes">False in the first pass, which makes all checks and asks for the confirmation.</param>
-internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader header, bool writes)
+/// <param name="hold">Null in the first pass, which makes all checks.</param>
+/// <param name="erased">Null if the journal has never erased the entity.</param>
+internal sealed class EntityImport(EntityErasure target, EntityHeader header, EntityHold? hold, ErasedEvents? erased)
 {
     private const int EventsAtOnce = 500;
     private const int BytesAtOnce = 512 << 10;
@@ -26,23 +29,21 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     /// <summary>If the events have more tags, the plan names all projections.</summary>
     private const int TagsKeptMax = 1_000;
 
-    private readonly StoreCalls _store = call.Store;
-    private readonly EntityKeys _entity = keys.Of(header.PersistenceId);
-    private readonly EntityWriter _writer = new(call.Store, keys.Partitions.Length);
+    private readonly DataCall _call = target.Call;
+    private readonly StoreCalls _store = target.Call.Store;
+    private readonly EntityKeys _entity = target.Seen.Entity;
+    private readonly EntityWriter _writer = new(target.Call.Store, target.Keys.Partitions.Length);
     private readonly List<NumberedEvent> _batch = [];
     private readonly HashSet<string> _tags = [];
     private long _batchBytes;
     private long _snapshots;
     private long _events;
-
-    /// <summary>The highest sequence number in the journal; null while it does not know the entity.</summary>
-    private long? _head;
+    private long _newEvents;
+    private long _lastDeleted;
     private long? _firstGap;
 
-    /// <summary>Its first write ends the entity's life, and so fences the actor.</summary>
-    private Author _author;
-
-    private string Named => $"{Quoted(_entity.Id)} in the journal '{keys.Name}'";
+    /// <summary>The highest sequence number in the journal; null while it has nothing of the entity.</summary>
+    private long? _head = Replaces(target.Call) ? null : (hold ?? target.Seen).Head?.Highest;
 
     private string Amount => $"{Counted(_events, "event")} and {Counted(_snapshots, "snapshot")}";
 
@@ -59,47 +60,31 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         call.Audited[QueryNames.Id] = header.PersistenceId;
         await export.StageAsync().ConfigureAwait(false);
         var journal = await JournalBrowser.OpenAsync(call.Store, name).ConfigureAwait(false);
-        return await PassAsync(writes: false).ConfigureAwait(false)
-            ?? (await PassAsync(writes: true).ConfigureAwait(false))!;
+        var keys = journal?.Keys ?? new(name, header.Partitions);
+        var target = await EntityErasure.ReadAsync(call, keys, header.PersistenceId).ConfigureAwait(false);
+        var check = new EntityImport(target, header, hold: null, await ErasedAsync().ConfigureAwait(false));
+        await check.ReadAsync(export).ConfigureAwait(false);
+        if (!target.Seen.IsHeld && check._events + check._snapshots == 0 && check._head == header.HighestSequenceNr)
+        {
+            return new() { Count = 0, Message = $"Nothing was changed, because {target.Named} is like that already." };
+        }
 
-        Task<RepairDocument?> PassAsync(bool writes) =>
-            new EntityImport(call, journal?.Keys ?? new(name, header.Partitions), header, writes)
-                .RunAsync(export, isNewJournal: journal is null);
+        call.Confirm(await check.PlanAsync(export, isNewJournal: journal is null).ConfigureAwait(false), target.Revision);
+        await (journal is null ? JournalLayout.PrepareAsync(call.Store, keys, header.IsSeparate) : Task.CompletedTask)
+            .ConfigureAwait(false);
+        var hold = await target.HoldAsync(forGood: Replaces(call)).ConfigureAwait(false);
+
+        // The erasure also runs for an unknown entity, because an earlier one may have been interrupted.
+        await (Replaces(call) && journal is not null
+            ? target.EraseAsync(hold, keepsHold: hold.IsHeld)
+            : RepairNews.AnnounceAsync(call.Store, keys.Index, [hold])).ConfigureAwait(false);
+        return await new EntityImport(target, header, hold, await ErasedAsync().ConfigureAwait(false))
+            .ImportAsync(export).ConfigureAwait(false);
+
+        Task<ErasedEvents?> ErasedAsync() => ErasedEvents.FindAsync(call.Store, keys, keys.Of(header.PersistenceId));
     }
 
-    public static async Task<RepairDocument> EraseAsync(DataCall call)
-    {
-        var (journal, id) = (await call.JournalAsync().ConfigureAwait(false), call[QueryNames.Id]!);
-        var (entity, highest) = (journal.Keys.Of(id), await journal.HighestAsync(id).ConfigureAwait(false));
-        call.Confirm(highest is null
-            ? $"The journal '{journal.Keys.Name}' has no persistence ID {Quoted(id)}. Go on only to finish an erasure "
-                + "that was interrupted."
-            : $"This erases {Quoted(id)} from the journal '{journal.Keys.Name}' for good: "
-                + $"{await StoredAsync(call.Store, entity, highest.Value).ConfigureAwait(false)}. Stop its actor "
-                + "first. Read models, reminders and earlier backups keep what they have of it.");
-        await EraseAsync(call, journal.Keys, entity).ConfigureAwait(false);
-
-        // A script must not take a mistyped ID for an erased one.
-        return highest is null
-            ? throw Missing(
-                $"The journal '{journal.Keys.Name}' has no persistence ID {Quoted(id)}. If an earlier erasure of it "
-                + $"was interrupted, that is now complete.")
-            : new() { Message = $"The journal '{journal.Keys.Name}' no longer has anything of {Quoted(id)}." };
-    }
-
-    private static Task EraseAsync(DataCall call, JournalKeys keys, EntityKeys entity)
-    {
-        call.BeginStep("erasing");
-        var erasure = new Erasure(keys, call.Store, new IndexInterest(call.Store, keys.Index));
-        return Indexer.StandInDuringAsync(call.Store, keys, () => erasure.RunAsync([entity]));
-    }
-
-    private static async Task<string> StoredAsync(StoreCalls store, EntityKeys entity, long highest)
-    {
-        var snapshots = new Scan(entity.Snapshots.All) { Content = ScanContent.Count };
-        var count = (await store.ExpectAsync<Scanned>(snapshots).ConfigureAwait(false)).Count;
-        return $"its events up to number {highest}, and {Counted(count, "snapshot")}";
-    }
+    private static bool Replaces(DataCall call) => call[QueryNames.Mode] == RepairRoutes.Replace;
 
     private static bool AreSame(ExportedEvent? one, ExportedEvent? other) => one is null || other is null
         ? one == other
@@ -110,69 +95,76 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     private static string NameOf(ExportLine line) =>
         line.Event is { } one ? $"event {one.SequenceNr}" : $"snapshot {line.Snapshot!.SequenceNr}";
 
-    /// <returns>Null if the first pass has found work, and that is confirmed.</returns>
-    private async Task<RepairDocument?> RunAsync(StagedExport export, bool isNewJournal)
+    /// <summary>The highest number of the events that projections leave out.</summary>
+    private long LastOld => Math.Max(
+        erased?.Last ?? 0, Replaces(_call) && _store.Level.HasLives ? target.Seen.Head?.Highest ?? 0 : 0);
+
+    private async Task<string> PlanAsync(StagedExport export, bool isNewJournal)
     {
-        var head = await _store.HeadOfAsync(_entity).ConfigureAwait(false);
-        _head = head?.Highest;
-        var (replaces, wasKnown) = (call[QueryNames.Mode] == RepairRoutes.Replace && !isNewJournal, _head is not null);
-        var erased = replaces && _head is { } highest
-            ? await StoredAsync(_store, _entity, highest).ConfigureAwait(false)
-            : null;
-        if (writes && (isNewJournal || replaces))
-        {
-            // The erasure also runs for an unknown entity, because an earlier one may have been interrupted.
-            await (isNewJournal
-                ? JournalLayout.PrepareAsync(_store, keys, header.IsSeparate)
-                : EraseAsync(call, keys, _entity))
-                .ConfigureAwait(false);
-        }
-
-        // Without lives, an actor's write succeeds while the highest number is the one that the actor knows. A
-        // replacement must then not end at a number that the old history had.
-        _author = new Author(_store.Level.NewLife(), Ends: replaces ? 0 : head?.Life ?? 0);
-        var mustEndLater = replaces && _author.Life == 0 && _head >= header.HighestSequenceNr;
-        var last = mustEndLater ? _head!.Value + 1 : header.HighestSequenceNr;
-        _head = replaces ? null : _head;
-        call.BeginStep(writes ? "importing" : "checking", header.HighestSequenceNr, countsWrites: false);
-        await ReadAsync(export).ConfigureAwait(false);
-        if (wasKnown && !replaces && _events + _snapshots == 0 && _head == header.HighestSequenceNr)
-        {
-            return new() { Count = 0, Message = $"Nothing was changed, because {Named} is like that already." };
-        }
-
-        var projections = await ProjectionRows.NamesAsync(_store, keys.Name).Where(GetsEventsAsync).ToListAsync()
+        var stored = Replaces(_call) ? await target.StoredAsync().ConfigureAwait(false) : null;
+        var projections = await ProjectionRows.NamesAsync(_store, target.Keys.Name).Where(GetsEventsAsync).ToListAsync()
             .ConfigureAwait(false);
-        call.Confirm(
-            $"{export.Name} adds {Amount} to {Named}. "
+        return $"{export.Name} adds {Amount} to {target.Named}. "
             + (isNewJournal ? "The store has no such journal yet, so it is created. " : "")
-            + (erased is null ? "" : $"What is stored of it now is erased first: {erased}. ")
+            + (stored is null ? "" : $"What is stored of it now is erased first: {stored}. ")
             + (_firstGap is { } gap ? $"Event {gap} is missing, and no snapshot covers it. " : "")
-            + "Its actor must not run meanwhile, and one that has run must be started anew. "
-            + (_events == 0 || projections is []
+            + target.AboutActor
+            + (LastOld == 0 || _events == _newEvents
                 ? ""
-                : $"These projections get the events as new ones: {QuotedText.Listed(projections)}. "
-                + "Rebuild those that have handled them before, or they count twice."));
-        if (!writes)
+                : $"Projections do not count the events up to number {LastOld} again, and warn if those have changed. ")
+            + (_newEvents == 0 || projections is []
+                ? ""
+                : $"These projections get {Counted(_newEvents, "new event")}: {QuotedText.Listed(projections)}."
+                    + (_store.Level.HasLives ? "" : " Rebuild those that have handled them before, or they count twice."));
+    }
+
+    private async Task<RepairDocument> ImportAsync(StagedExport export)
+    {
+        try
         {
-            return null;
+            await ReadAsync(export).ConfigureAwait(false);
+        }
+        catch (Security.RefusalException) when (hold!.IsHeld && !target.Seen.IsHeld && _events + _snapshots == 0
+            && !Replaces(_call))
+        {
+            // The actor has saved a snapshot or deleted events since the first pass.
+            await StoreAsync(hold.End(_store, _head ?? 0, _head ?? 0)).ConfigureAwait(false);
+            throw;
         }
 
-        await FinishAsync(last).ConfigureAwait(false);
+        await WriteBatchAsync().ConfigureAwait(false);
+        await new EventDeletion(_store, _entity, hold!.Fence, JournalSettings.UsualInlineBytesMax, keeps: true)
+            .RunAsync(_lastDeleted).ConfigureAwait(false);
+        var mayDiffer = erased is not null
+            && await erased.WarnIfDifferentAsync(_store, target.Keys.Index, header.HighestSequenceNr).ConfigureAwait(false)
+            && await ProjectionRows.NamesAsync(_store, target.Keys.Name).AnyAsync().ConfigureAwait(false);
+
+        // The actor must go on after its deleted events, so the highest number is stored even without them. Without
+        // lives, a replacement must not end at a number that the old history had, or the old actor could go on.
+        var last = !hold.IsHeld && Replaces(_call) && hold.Head?.Highest >= header.HighestSequenceNr
+            ? hold.Head.Value.Highest + 1
+            : header.HighestSequenceNr;
+        await StoreAsync(hold.End(_store, last, _head ?? 0)).ConfigureAwait(false);
         var isIndexed = _events == 0 || await TryIndexAsync().ConfigureAwait(false);
-        var note = isIndexed ? "" : " They get their offsets once an application uses the journal.";
-        return new() { Count = _events, Message = $"Added {Amount} to {Named}.{note}" };
+        return new()
+        {
+            Count = _events,
+            Message = $"Added {Amount} to {target.Named}."
+                + (isIndexed ? "" : " They get their offsets once an application uses the journal.")
+                + (mayDiffer ? " The events may differ from the erased ones, so rebuild the projections that warn." : ""),
+        };
     }
 
     private async ValueTask<bool> GetsEventsAsync(string projection, CancellationToken cancellation) =>
-        await new ProjectionRows(_store, new(keys.Name, projection)).ReadAsync().ConfigureAwait(false) is { } stored
+        await new ProjectionRows(_store, new(target.Keys.Name, projection)).ReadAsync().ConfigureAwait(false) is { } stored
         && (stored.Tag is null || _tags.Count == TagsKeptMax || _tags.Contains(stored.Tag));
 
     /// <summary>A cluster that only receives copies has no application that gives the events their offsets.</summary>
     /// <returns>False if that has not ended in time.</returns>
     private async Task<bool> TryIndexAsync()
     {
-        call.BeginStep("assigning offsets");
+        _call.BeginStep("assigning offsets");
+        var keys = target.Keys;
         try
         {
             await Indexer.StandInDuringAsync(
@@ -188,6 +180,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
 
     private async Task ReadAsync(StagedExport export)
     {
+        _call.BeginStep(hold is null ? "checking" : "importing", header.HighestSequenceNr, countsWrites: false);
         if (_head > header.HighestSequenceNr)
         {
             throw Different($"it has events up to number {_head}");
@@ -204,9 +197,30 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         await foreach (var line in export.RecordsAsync().ConfigureAwait(false))
         {
             previous = Checked(line, previous);
-            call.Advance(1);
-            _firstGap ??= line.Event?.SequenceNr > reached + 1 ? reached + 1 : null;
-            reached = Math.Max(reached, (line.Event ?? line.Snapshot)!.SequenceNr);
+            _call.Advance(1);
+            var isDeleted = line.Event?.IsDeleted == true;
+            if (isDeleted)
+            {
+                _lastDeleted = line.Event!.SequenceNr;
+            }
+            else
+            {
+                _firstGap ??= line.Event?.SequenceNr > reached + 1 ? reached + 1 : null;
+                reached = Math.Max(reached, (line.Event ?? line.Snapshot)!.SequenceNr);
+            }
+
+            var numbered = hold is null || line.Event is null ? default(NumberedEvent?) : StoredFormOf(line.Event);
+            if (numbered is { } one)
+            {
+                erased?.Recognize(one);
+            }
+
+            // The journal has deleted it too, whether or not it still keeps it.
+            if (isDeleted && _lastDeleted <= _head && !(hasStored && stored.Current.Event?.SequenceNr <= _lastDeleted))
+            {
+                continue;
+            }
+
             if (hasStored)
             {
                 hasStored = AreSame(line.Event, stored.Current.Event) && AreSame(line.Snapshot, stored.Current.Snapshot)
@@ -218,7 +232,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             {
                 await ((line.Event?.SequenceNr ?? 1) <= _head
                     ? throw Different($"it lacks {NameOf(line)}")
-                    : AddAsync(line))
+                    : AddAsync(line, numbered))
                     .ConfigureAwait(false);
             }
         }
@@ -231,7 +245,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
     }
 
     private Security.RefusalException Different(string how) => Refused(
-        $"The stored history of {Named} is not the beginning of the new one: {how}. Nothing was changed. To erase it "
+        $"The stored history of {target.Named} is not the beginning of the new one: {how}. Nothing was changed. To erase it "
         + "first, choose the mode 'replace'.");
 
     private ExportLine Checked(ExportLine line, ExportLine? previous)
@@ -244,6 +258,8 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
                 ? previous?.Event is null && record.SequenceNr > (previous?.Snapshot?.SequenceNr ?? -1)
                 : record.SequenceNr > (previous?.Event?.SequenceNr ?? 0);
             var fault = !isInOrder ? "The snapshots must come first, and the numbers must rise."
+                : record.IsDeleted == true && (line.Event is null || previous?.Event is { IsDeleted: not true })
+                    ? "Only the first events can be deleted ones."
                 : line.Event?.SequenceNr > header.HighestSequenceNr
                     ? "Its number is above the `highestSequenceNr` of the first line."
                 : record.Bytes.Length > ExportLine.PayloadBytesMax
@@ -261,43 +277,52 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         }
     }
 
-    private async Task AddAsync(ExportLine line)
+    private static NumberedEvent StoredFormOf(ExportedEvent record) => new(record.SequenceNr, new StoredEvent
+    {
+        Timestamp = record.Timestamp.UtcTicks,
+        Writer = record.Writer ?? "",
+        AdapterManifest = record.AdapterManifest ?? "",
+        Type = TypeOf(record),
+        Payload = UnsafeByteOperations.UnsafeWrap(record.Bytes),
+        Tags = { (record.Tags ?? []).Distinct() },
+    });
+
+    private static PayloadType TypeOf(ExportedEvent record) =>
+        new() { SerializerId = record.SerializerId, Manifest = record.Manifest };
+
+    /// <param name="numbered">The line's event, if it is to be written.</param>
+    private async Task AddAsync(ExportLine line, NumberedEvent? numbered)
     {
         (line.Event is null ? ref _snapshots : ref _events)++;
-        _tags.UnionWith((line.Event?.Tags ?? []).Take(TagsKeptMax - _tags.Count));
-        if (!writes)
+        if (line.Event?.SequenceNr > LastOld)
         {
-            return;
+            _newEvents++;
+            _tags.UnionWith((line.Event.Tags ?? []).Take(TagsKeptMax - _tags.Count));
         }
 
-        var record = (line.Event ?? line.Snapshot)!;
-        var type = new PayloadType { SerializerId = record.SerializerId, Manifest = record.Manifest };
-        if (line.Event is null)
+        if (hold is not null && line.Snapshot is { } record)
         {
             var snapshot = new StoredSnapshot(
-                record.SequenceNr, record.Timestamp.UtcTicks, type, record.Bytes.ToArray());
+                record.SequenceNr, record.Timestamp.UtcTicks, TypeOf(record), record.Bytes.ToArray());
             await StoreAsync(await new SnapshotRows(_store, _entity)
-                .PrepareAsync(snapshot, JournalSettings.UsualInlineBytesMax, _author).ConfigureAwait(false))
+                .PrepareAsync(snapshot, JournalSettings.UsualInlineBytesMax, hold.Author).ConfigureAwait(false))
                 .ConfigureAwait(false);
-            _head ??= 0;
-            return;
         }
+        else if (numbered is { } one)
+        {
+            _batch.Add(one);
+            if (_batch.Count == EventsAtOnce || (_batchBytes += one.Event.Payload.Length) >= BytesAtOnce)
+            {
+                await WriteBatchAsync().ConfigureAwait(false);
+            }
+        }
+    }
 
-        _batch.Add(new(record.SequenceNr, new StoredEvent
-        {
-            Timestamp = record.Timestamp.UtcTicks,
-            Writer = record.Writer ?? "",
-            AdapterManifest = record.AdapterManifest ?? "",
-            Type = type,
-            Payload = UnsafeByteOperations.UnsafeWrap(record.Bytes),
-            Tags = { (record.Tags ?? []).Distinct() },
-        }));
-        if (_batch.Count == EventsAtOnce || (_batchBytes += record.Bytes.Length) >= BytesAtOnce)
-        {
-            await WriteAsync(_batch).ConfigureAwait(false);
-            _batch.Clear();
-            _batchBytes = 0;
-        }
+    private async Task WriteBatchAsync()
+    {
+        await (_batch.Count > 0 ? WriteAsync(_batch) : Task.CompletedTask).ConfigureAwait(false);
+        _batch.Clear();
+        _batchBytes = 0;
     }
 
     private async Task WriteAsync(List<NumberedEvent> events)
@@ -309,21 +334,10 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
             return;
         }
 
-        var write = await PreparedWrite.OfEventsAsync(_store, _entity, plan, _author, _head ?? 0).ConfigureAwait(false);
+        var write = await PreparedWrite.OfEventsAsync(_store, _entity, plan, hold!.Author, _head ?? 0)
+            .ConfigureAwait(false);
         await StoreAsync(write).ConfigureAwait(false);
         _head = write.Last;
-    }
-
-    /// <summary>The actor must go on after its deleted events, so the highest number is stored even without them. A
-    /// last new life fences an actor that has recovered a part of the import.</summary>
-    /// <param name="last">The highest sequence number that the entity is to have.</param>
-    private async Task FinishAsync(long last)
-    {
-        await (_batch.Count > 0 ? WriteAsync(_batch) : Task.CompletedTask).ConfigureAwait(false);
-        var ended = _events + _snapshots > 0 && _author.Life != 0 ? _author.Life : _author.Ends;
-        var author = new Author(_store.Level.NewLife(), Ends: ended);
-        await StoreAsync(PreparedWrite.Of(EntityChange.Highest, _entity, new(last, default), author, _head ?? 0))
-            .ConfigureAwait(false);
     }
 
     private async Task StoreAsync(PreparedWrite write)
@@ -332,7 +346,7 @@ internal sealed class EntityImport(DataCall call, JournalKeys keys, EntityHeader
         {
             throw refusal.Cause is RefusalCause.Fenced or RefusalCause.Behind
                 ? Refused(
-                    $"An actor has written to {Named} during the import. Stop it, and import with the mode 'replace'.")
+                    $"Somebody else has changed {target.Named} during the import. Run it again with the mode 'replace'.")
                 : Refusals.Of(write, refusal);
         }
     }

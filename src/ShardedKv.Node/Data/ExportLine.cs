@@ -70,6 +70,7 @@ internal abstract record ExportedPayload
 }
 
 /// <summary>An event, or a snapshot, which has only the first four members.</summary>
+/// <param name="IsDeleted">True for an event that the actor has deleted, and the journal keeps for projections.</param>
 internal sealed record ExportedEvent(
     long SequenceNr,
     DateTimeOffset Timestamp,
@@ -77,11 +78,18 @@ internal sealed record ExportedEvent(
     string Manifest,
     string? AdapterManifest = null,
     string? Writer = null,
-    string[]? Tags = null) : ExportedPayload;
+    string[]? Tags = null,
+    bool? IsDeleted = null) : ExportedPayload;
 
 /// <param name="Index">What the application had computed for this payload.</param>
 internal sealed record ExportedValue(string Id, [property: JsonPropertyOrder(2)] ExportedFields? Index = null)
-    : ExportedPayload;
+    : ExportedPayload
+{
+    /// <summary>Its fields are those of the cluster into which it is imported, whatever the export's indexes are.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsIndexedHere { get; init; }
+}
 
 /// <param name="Fields">The encoded fields, by the name of each index.</param>
 /// <param name="Checksum">Of the ID, the payload and these fields. The fields of an edited line are ignored.</param>

@@ -1,13 +1,16 @@
 using System.Text;
 using ShardedKv.Core.Collections;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Core.Wire;
 using ShardedKv.Http.Json;
 using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Snapshots;
+using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Node.Data;
 
@@ -29,30 +32,65 @@ internal static class Exports
         var (store, keys) = (journal.Store, journal.Keys);
         var oldest = new Scan(entity.Events.All) { Content = ScanContent.Keys };
         var oldestBefore = await store.FirstAsync(oldest).ConfigureAwait(false);
-        var highest = await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0;
+        var head = await HeadAsync().ConfigureAwait(false);
+        var highest = head is { IsHeld: true } ? throw DataCall.Refused(Refusals.Held(entity.Id).Message) : head?.Highest ?? 0;
         var isSeparate = await store.GetAsync(keys.Index.Separate).ConfigureAwait(false) is not null;
         var partitions = keys.Partitions.Length;
         yield return new() { Entity = new(ExportLine.Format, keys.Name, entity.Id, highest, partitions, isSeparate) };
 
-        var (reached, hasHole) = (0L, false);
-        await foreach (var line in RecordsAsync(store, entity, highest).ConfigureAwait(false))
+        // The actor may save a snapshot, and delete events, at any time. That leaves a hole before the first event that
+        // is not deleted, after the last one, or between two.
+        var (covered, reached, hasHole) = (0L, (long?)null, false);
+        await foreach (var line in RecordsAsync(store, entity, highest, new(store, keys)).ConfigureAwait(false))
         {
-            hasHole |= line.Event?.SequenceNr > reached + 1;
-            reached = Math.Max(reached, (line.Event ?? line.Snapshot)!.SequenceNr);
+            covered = line.Snapshot?.SequenceNr ?? covered;
+            if (line.Event is { IsDeleted: null, SequenceNr: var number })
+            {
+                (hasHole, reached) = (hasHole || number > (reached ?? covered) + 1, number);
+            }
+
             yield return line;
         }
 
-        // The actor may have saved a snapshot, and deleted events, after the snapshots were read.
-        yield return (hasHole || reached < highest)
-            && oldestBefore != await store.FirstAsync(oldest).ConfigureAwait(false)
-            ? throw DataCall.Refused("The actor has deleted events during the export. Run it again.")
+        var hasDeleted = (hasHole || (reached ?? covered) < highest)
+            && oldestBefore != await store.FirstAsync(oldest).ConfigureAwait(false);
+        yield return hasDeleted ? throw DataCall.Refused("The actor has deleted events during the export. Run it again.")
+            : (await HeadAsync().ConfigureAwait(false))?.Life != head?.Life
+                ? throw DataCall.Refused("The entity was erased or replaced during the export. Run it again.")
             : ExportLine.Last;
+
+        async Task<EntityHead?> HeadAsync() =>
+            await store.GetAsync(entity.Head).ConfigureAwait(false) is { } found ? EntityHead.Decode(found.Value.Span) : null;
     }
 
     /// <summary>An entity's snapshots, and then its events, each in the order of their numbers.</summary>
-    public static IAsyncEnumerable<ExportLine> RecordsAsync(StoreCalls store, EntityKeys entity, long highest) =>
-        new SnapshotRows(store, entity).AllAsync().Select(LineOf)
-            .Concat(EventRows.ReadAsync(store, entity, 1, highest).SelectMany(events => events.Select(LineOf)));
+    /// <param name="kept">Null leaves out the deleted events that are kept.</param>
+    public static async IAsyncEnumerable<ExportLine> RecordsAsync(
+        StoreCalls store, EntityKeys entity, long highest, KeptEvents? kept = null)
+    {
+        await foreach (var snapshot in new SnapshotRows(store, entity).AllAsync().ConfigureAwait(false))
+        {
+            yield return LineOf(snapshot);
+        }
+
+        // Events only move from the others to the kept ones, so those are listed after the first of the others.
+        var events = EventRows.ReadAsync(store, entity, 1, highest).SelectMany(page => page).GetAsyncEnumerator();
+        await using var disposing = events.ConfigureAwait(false);
+        var hasMore = await events.MoveNextAsync().ConfigureAwait(false);
+        if (kept is not null && (hasMore ? events.Current.SequenceNr : highest + 1) is > 1 and var first)
+        {
+            var rows = await kept.FindAsync(entity.Partition, [entity.Id]).ConfigureAwait(false);
+            await foreach (var one in kept.ReadAsync(entity, rows[entity.Id], before: first).ConfigureAwait(false))
+            {
+                yield return LineOf(one, isDeleted: true);
+            }
+        }
+
+        for (; hasMore; hasMore = await events.MoveNextAsync().ConfigureAwait(false))
+        {
+            yield return LineOf(events.Current, isDeleted: false);
+        }
+    }
 
     public static async IAsyncEnumerable<ExportLine> OfCollectionAsync(DataCall call)
     {
@@ -79,14 +117,18 @@ internal static class Exports
 
     public static ExportLine LineOf(StoredCollection definition, Key id, StoredValue stored)
     {
-        var fields = (from index in definition.Indexes
-                      let known = stored.FieldsIn(definition, index, id)
-                      where known is not null
-                      select (index.Name, known.Select(field => new Base64Bytes(field.Memory)).ToArray()))
-                          .ToDictionary();
-        var value = new ExportedValue(TextKeys.TextOf(id)) { Bytes = stored.Payload };
-        var indexed = fields.Count == 0 ? null : new ExportedFields(fields, ChecksumOf(value, fields));
-        return new() { Value = value with { Index = indexed } };
+        var known = from index in definition.Indexes
+                    let fields = stored.FieldsIn(definition, index, id)
+                    where fields is not null
+                    select new IndexFields(index, fields);
+        return new() { Value = WithFields(new(TextKeys.TextOf(id)) { Bytes = stored.Payload }, known) };
+    }
+
+    public static ExportedValue WithFields(ExportedValue value, IEnumerable<IndexFields> known)
+    {
+        var fields = known.ToDictionary(
+            one => one.Index.Name, one => one.Fields.Select(field => new Base64Bytes(field.Memory)).ToArray());
+        return value with { Index = fields.Count == 0 ? null : new(fields, ChecksumOf(value, fields)) };
     }
 
     public static uint ChecksumOf(ExportedValue value, Dictionary<string, Base64Bytes[]> fields) => Crc32C.Of(
@@ -105,7 +147,7 @@ internal static class Exports
         },
     };
 
-    private static ExportLine LineOf(NumberedEvent numbered)
+    private static ExportLine LineOf(NumberedEvent numbered, bool isDeleted)
     {
         var (number, stored) = numbered;
         return new()
@@ -115,6 +157,7 @@ internal static class Exports
                 AdapterManifest = stored.AdapterManifest.Length > 0 ? stored.AdapterManifest : null,
                 Writer = stored.Writer,
                 Tags = stored.Tags.Count > 0 ? [.. stored.Tags] : null,
+                IsDeleted = isDeleted ? true : null,
                 Bytes = stored.Payload.Memory,
             },
         };

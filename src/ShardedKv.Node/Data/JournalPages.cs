@@ -1,3 +1,4 @@
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Http.Json;
@@ -5,6 +6,7 @@ using ShardedKv.Http.Routes;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
+using ShardedKv.Persistence.Writes;
 
 namespace ShardedKv.Node.Data;
 
@@ -42,7 +44,8 @@ internal static class JournalPages
         var id = call[QueryNames.Id]!;
         _ = JournalKeys.BytesOf(id, JournalKeys.IdBytesMax, "persistence ID");
         if (await JournalBrowser.OpenAsync(call.Store, call.JournalName()).ConfigureAwait(false) is not { } journal
-            || await journal.HighestAsync(id).ConfigureAwait(false) is not { } highest)
+            || await journal.Store.GetAsync(journal.Keys.Of(id).Head).ConfigureAwait(false) is not { } found
+            || EntityHead.Decode(found.Value.Span) is not { Highest: var highest } head)
         {
             return new();
         }
@@ -53,6 +56,7 @@ internal static class JournalPages
         return new EventsDocument
         {
             HighestSequenceNr = Math.Max(highest, last),
+            Problem = head.IsHeld ? Refusals.Held(id).Message : null,
             Events = [.. events.Select(one => DocumentOf(one.SequenceNr, one.Event))],
             Next = last < highest ? last + 1 : null,
         };

@@ -41,7 +41,7 @@ internal sealed class DataEndpoint(IStoreDoor door, HttpSettings settings)
         Restore(
             RepairRoutes.RestoreCollection, CollectionImport.RunAsync, call => call.Collection().Name,
             (backup, name, _) => backup.OfCollectionAsync(name)),
-        Repair(RepairRoutes.EraseEntity, EntityImport.EraseAsync),
+        Repair(RepairRoutes.EraseEntity, EntityErasure.RunAsync),
         Repair(RepairRoutes.DropCollection, CollectionRepairs.DropAsync),
         Repair(RepairRoutes.DropIndex, CollectionRepairs.DropIndexAsync),
         Repair(RepairRoutes.MigrateCollection, CollectionRepairs.MigrateAsync),

@@ -14,9 +14,12 @@ internal sealed class EntityLevel
 {
     private readonly LevelWatch _level = new(FeatureLevels.Entities);
 
-    public static long RandomLife() => Random.Shared.NextInt64(EntityHead.LifeMin, long.MaxValue);
+    public static long RandomLife() => Random.Shared.NextInt64(EntityHead.LifeMin, EntityHead.HeldMin);
 
-    /// <returns>0 until the store has answered a request of the level.</returns>
+    /// <summary>False until the store has answered a request of the level.</summary>
+    public bool HasLives => _level.IsReached;
+
+    /// <returns>0 unless it <see cref="HasLives"/>.</returns>
     public long NewLife() => _level.IsReached ? RandomLife() : 0;
 
     /// <param name="request">A <see cref="WriteEntities"/>, a <see cref="RecoverEntity"/>, or a transaction that

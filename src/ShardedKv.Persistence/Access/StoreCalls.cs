@@ -77,15 +77,20 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
         }
     }
 
-    /// <returns>Null if the entity does not exist.</returns>
-    public async Task<EntityHead?> HeadOfAsync(EntityKeys entity) =>
-        (await RecoverAsync(entity, new(entity.IdBytes, From: 1, To: 0, null)).ConfigureAwait(false)).State.Head;
-
     /// <returns>Null if the key is absent.</returns>
     public async Task<Found?> GetAsync(Key key)
     {
         var get = new Get(key);
         return FoundIn(get, await AskAsync(get).ConfigureAwait(false));
+    }
+
+    /// <summary>The revision that a key's shard has now.</summary>
+    public async Task<long> ShardRevisionAsync(Key key)
+    {
+        var get = new Get(key);
+        var reply = await AskAsync(get).ConfigureAwait(false);
+        _ = FoundIn(get, reply);
+        return reply.Mark?.Revision.Value ?? 0;
     }
 
     /// <returns>The number that the key holds, or null if it is absent.</returns>
@@ -110,6 +115,19 @@ internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, Cancellation
     {
         var transaction = new Transaction([.. comparisons], [.. operations], []);
         return await ExpectAsync<TransactionDone>(transaction).ConfigureAwait(false) is { Conflict: null };
+    }
+
+    /// <summary>Writes a number, or the key's own again if that is higher. Either way the key gets a new revision.
+    /// </summary>
+    public async Task RaiseAsync(Key key, long number)
+    {
+        for (var isDone = false; !isDone;)
+        {
+            var found = await GetAsync(key).ConfigureAwait(false);
+            var highest = Math.Max(number, found is null ? 0 : JournalKeys.NumberOf(found.Value.Span));
+            isDone = await CommitAsync([Unchanged(key, found?.Revision)], [new Put(key, JournalKeys.BytesOf(highest))])
+                .ConfigureAwait(false);
+        }
     }
 
     /// <summary>Yields the pages of a listing. It asks for each only when the one before has been handled.</summary>

@@ -35,7 +35,7 @@ internal static class CopyTargets
         await payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
 
         // Any entity's head shows whether the cluster gives lives.
-        await open.Store.HeadOfAsync(journal.Keys.Of("-")).ConfigureAwait(false);
+        await Repairs.EntityHold.ReadAsync(open.Store, journal.Keys.Of("-")).ConfigureAwait(false);
         return new OwnJournal(open.Store, journal, payloads, open.Store.Level.NewLife());
     }
 

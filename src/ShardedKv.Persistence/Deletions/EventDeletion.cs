@@ -82,7 +82,7 @@ internal sealed class EventDeletion(
         var head = found is null ? null : EntityHead.Decode(found.Value.Span);
         var isFenced = fence is { } named
             ? !named.Admits(head, rewoundAt: default)
-            : (head?.Highest ?? 0) < to && await store.GetAsync(entity.ErasedAt(to)).ConfigureAwait(false) is not null;
+            : (head?.Highest ?? 0) < to && await store.GetAsync(entity.Erasures[to]).ConfigureAwait(false) is not null;
         return isFenced ? throw Refusals.Fenced(entity.Id) : head?.Highest ?? 0;
     }
 

@@ -1,10 +1,14 @@
 using System.Globalization;
 using Google.Protobuf;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
 namespace ShardedKv.Persistence.Deletions;
+
+/// <summary>Which of an entity's kept rows is meant.</summary>
+internal readonly record struct KeptPlace(long Last, long Stamp);
 
 /// <summary>The deleted events that a journal keeps for its projections: whether it wants them, and how they go.
 /// </summary>
@@ -16,6 +20,9 @@ internal sealed record KeptEvents(StoreCalls Store, JournalKeys Keys)
 
     /// <summary>A row takes up to six of a transaction's comparisons and operations.</summary>
     private const int RowsAtOnce = 150;
+
+    /// <summary>So many of the longest rows fit into a reply.</summary>
+    private const int ReadAtOnce = GetMany.ReadBytesMax / StoreLimits.ValueBytesCeiling;
 
     public async Task<KeepPolicy> PolicyAsync() =>
         PolicyIn(await Store.GetAsync(Keys.Index.KeepPolicy).ConfigureAwait(false));
@@ -69,6 +76,34 @@ internal sealed record KeptEvents(StoreCalls Store, JournalKeys Keys)
                     ? (long.Parse(found.Value.Span, CultureInfo.InvariantCulture), found.Revision)
                     : default),
         ];
+    }
+
+    /// <summary>Lists the rows that some persistence IDs have in a partition.</summary>
+    public async Task<ILookup<string, KeptPlace>> FindAsync(PartitionKeys partition, HashSet<string> ids) => await Store
+        .PagesAsync(new Scan(partition.KeptRows) { Content = ScanContent.Keys })
+        .SelectMany(rows => rows.Select(row => (Id: partition.IdOfEventRow(row.Key), row.Key)))
+        .Where(row => ids.Contains(row.Id))
+        .ToLookupAsync(row => row.Id, row => new KeptPlace(NumberedKeys.NumberOf(row.Key), partition.StampOfKeptRow(row.Key)))
+        .ConfigureAwait(false);
+
+    /// <summary>Yields the events of rows in the order of their numbers, and leaves out the rows that have gone.
+    /// </summary>
+    /// <param name="before">The number of the first event that is not deleted. A kept row can have that too.</param>
+    public async IAsyncEnumerable<NumberedEvent> ReadAsync(EntityKeys entity, IEnumerable<KeptPlace> rows, long before)
+    {
+        foreach (var some in rows.OrderBy(row => row.Last).Select(row => entity.Kept(row.Stamp, row.Last)).Chunk(ReadAtOnce))
+        {
+            foreach (var (key, found) in some.Zip(await Store.GetManyAsync([.. some]).ConfigureAwait(false)))
+            {
+                var events = found is null ? [] : await EventRows
+                    .EventsOfAsync(Store, entity.Partition, key, EventRow.Parser.ParseFrom(found.Value.Span))
+                    .ConfigureAwait(false);
+                foreach (var one in events.Where(one => one.SequenceNr < before))
+                {
+                    yield return one;
+                }
+            }
+        }
     }
 
     /// <summary>Drops the oldest rows of the fullest partitions until the journal is within its limit.</summary>

@@ -27,7 +27,11 @@ internal sealed class EntityKeys(string id, byte[] idBytes, PartitionKeys partit
     /// <summary>Each holds a <see cref="SnapshotRow"/>.</summary>
     public NumberedKeys Snapshots => partition.Snapshots(idBytes);
 
-    /// <summary>An empty value that refuses a writer which has no fence, and has outlived an erasure at this highest
-    /// sequence number.</summary>
-    public Key ErasedAt(long highest) => Key.Of(partition.Layout.Ended(idBytes, highest));
+    /// <summary>It identifies nobody, so it may outlast an erasure.</summary>
+    public ushort ShortHash => PartitionLayout.ShortHashOf(idBytes);
+
+    /// <summary>Each holds an <see cref="ErasureMark"/>, under the highest sequence number at an erasure of an ID with
+    /// this <see cref="ShortHash"/>. It also refuses a writer which has no fence, and has outlived that erasure.
+    /// </summary>
+    public NumberedKeys Erasures => NumberedKeys.Around(Key.Of(partition.Layout.Ended(idBytes, 0)));
 }

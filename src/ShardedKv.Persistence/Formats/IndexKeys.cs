@@ -30,6 +30,17 @@ internal sealed class IndexKeys(KeySpace space)
     /// <summary>Is written again and again while a query waits for the index. Its value is empty.</summary>
     public Key Wanted { get; } = space.Watchable('q');
 
+    /// <summary>Holds the <see cref="EntityKeys.ShortHash"/> of each entity of the newest repair. An empty value stands
+    /// for all entities.</summary>
+    public Key Repaired { get; } = space.Watchable('v');
+
+    /// <summary><see cref="Repaired"/>, and after it the keys of <see cref="Listener"/>.</summary>
+    public KeyRange RepairNews => KeyRange.Prefix(Repaired);
+
+    /// <summary>Holds the newest <see cref="ErasureTime.Revision"/> after which an entity has come back with events
+    /// that may differ from the erased ones.</summary>
+    public Key Differs { get; } = space.Stored('u');
+
     /// <summary>The pages that point to all events.</summary>
     public NumberedKeys AllEvents { get; } = new(space.Watchable('e', [0, 0]));
 
@@ -39,10 +50,16 @@ internal sealed class IndexKeys(KeySpace space)
     /// <summary>The pages of <see cref="AllEvents"/> and of every tag.</summary>
     public KeyRange EventPages => KeyRange.Prefix(space.Watchable('e'));
 
+    /// <summary>Exists for each process in which actors have recovered. It holds the revision of
+    /// <see cref="Repaired"/> that the process has obeyed.</summary>
+    public Key Listener(Guid process) => space.Watchable('v', process.ToByteArray());
+
     /// <summary>Holds the highest offset whose pointer was removed from a list. It has only 32 bits of a hash of the
     /// list's tag, because that may name somebody who was erased.</summary>
-    public Key Removed(NumberedKeys list) =>
-        space.Stored('m', SHA256.HashData(list.Prefix.Span).AsSpan(0, sizeof(int)));
+    /// <param name="byErasure">Erasures have a key of their own, because a later rebuild does not miss their events.
+    /// </param>
+    public Key Removed(NumberedKeys list, bool byErasure) =>
+        space.Stored(byErasure ? 'n' : 'm', SHA256.HashData(list.Prefix.Span).AsSpan(0, sizeof(int)));
 
     /// <summary>The pages that point to the events with a tag.</summary>
     /// <exception cref="ArgumentException">The tag is empty, too long or not valid Unicode.</exception>

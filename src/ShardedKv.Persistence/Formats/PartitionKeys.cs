@@ -24,10 +24,6 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     /// <summary>An empty value that is written whenever deleted events are gone for good.</summary>
     public Key LastDeletion { get; } = space.Stored('c');
 
-    /// <summary>An empty value that each process writes before its first recovery. It keeps a restore from replacing
-    /// the journal under an actor.</summary>
-    public Key Recovered { get; } = space.Stored('v');
-
     public KeyRange Outbox => KeyRange.Prefix(space.Watchable('o'));
 
     public KeyRange EventRows => KeyRange.Prefix(space.Stored('e'));
@@ -60,6 +56,8 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     public NumberedKeys Snapshots(byte[] id) => new(Key.Of(Layout.Snapshot(id)));
 
     public string IdOfHead(Key head) => Encoding.UTF8.GetString(head.Span[Tip.Span.Length..]);
+
+    public long StampOfKeptRow(Key row) => JournalKeys.NumberOf(row.Span.Slice(Tip.Span.Length, sizeof(long)));
 
     /// <param name="row">The key of a live or a kept row.</param>
     public string IdOfEventRow(Key row)

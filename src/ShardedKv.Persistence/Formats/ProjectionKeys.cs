@@ -90,4 +90,8 @@ internal enum NoteKind
 
     /// <summary>A member does not run the projection, because it defines it differently.</summary>
     Refusal = 4,
+
+    /// <summary>An entity has come back with events that may differ from those that were handled. The note has the
+    /// revision of <see cref="IndexKeys.Differs"/> in place of its last offset.</summary>
+    OtherEvents = 5,
 }

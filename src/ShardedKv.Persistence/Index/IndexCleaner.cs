@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Google.Protobuf;
+using ShardedKv.Core.Entities;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
@@ -52,10 +53,26 @@ internal static class IndexCleaner
     /// <param name="cleaned">The value of <see cref="IndexKeys.Cleaned"/>.</param>
     public static bool HasUnmarkedRemovals(Found? cleaned) => cleaned?.Value.Length == sizeof(long);
 
+    /// <summary>The highest offset that a read model may have missed, because its pointer has left a list.</summary>
+    /// <param name="beganAt">See <see cref="ProjectionRow.BeganAt"/>.</param>
+    public static async Task<long> RemovedAsync(StoreCalls store, IndexKeys keys, NumberedKeys list, long beganAt)
+    {
+        var marks = await store.GetManyAsync([keys.Removed(list, byErasure: false), keys.Removed(list, byErasure: true)])
+            .ConfigureAwait(false);
+        return Math.Max(OffsetIn(marks[0]), marks[1]?.Revision.Value > beganAt ? OffsetIn(marks[1]) : 0);
+
+        static long OffsetIn(Found? mark) => mark is null ? 0 : JournalKeys.NumberOf(mark.Value.Span);
+    }
+
     /// <summary>Removes pointers from pages. It compares them, so that it cannot undo another process's removal.
     /// </summary>
+    /// <param name="isErased">Whether the events of a pointer that is gone were erased, and not deleted.</param>
     public static async Task RemoveAsync(
-        StoreCalls store, IndexKeys keys, IEnumerable<ScannedRow> rows, Func<RowPointer, bool> isGone)
+        StoreCalls store,
+        IndexKeys keys,
+        IEnumerable<ScannedRow> rows,
+        Func<RowPointer, bool> isGone,
+        Func<RowPointer, bool> isErased)
     {
         var (comparisons, writes) = (new List<Compare>(), new List<KvRequest>());
         var removed = new Dictionary<Key, long>();
@@ -67,31 +84,21 @@ internal static class IndexCleaner
             {
                 comparisons.Add(StoreCalls.Unchanged(row.Key, row.Revision));
                 writes.Add(kept.Pointers.Count == 0 ? new Delete(row.Key) : new Put(row.Key, kept.ToByteArray()));
-                if (keys.EventPages.Contains(row.Key))
+                foreach (var gone in pointers.Where(one => one.Count > 0 && isGone(one)).GroupBy(isErased))
                 {
-                    removed[keys.Removed(NumberedKeys.Around(row.Key))] = pointers.Last(isGone).LastOffset;
+                    removed[keys.Removed(NumberedKeys.Around(row.Key), gone.Key)] = gone.Last().LastOffset;
                 }
             }
         }
 
         // The marks come first, so that a projection that misses a pointer always finds one.
-        await Task.WhenAll(removed.Select(mark => RaiseAsync(store, mark.Key, mark.Value))).ConfigureAwait(false);
+        await Task.WhenAll(removed.Select(mark => store.RaiseAsync(mark.Key, mark.Value))).ConfigureAwait(false);
         if (writes.Count > 0 && !await store.CommitAsync(comparisons, writes).ConfigureAwait(false))
         {
             var found = await store.GetManyAsync([.. writes.Select(write => write.Key)]).ConfigureAwait(false);
             var again = writes.Zip(found).Where(page => page.Second is not null)
                 .Select(page => new ScannedRow(page.First.Key, page.Second!.Revision, page.Second.Value));
-            await RemoveAsync(store, keys, again, isGone).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task RaiseAsync(StoreCalls store, Key key, long number)
-    {
-        while (await store.GetAsync(key).ConfigureAwait(false) is var found
-            && (found is null || JournalKeys.NumberOf(found.Value.Span) < number))
-        {
-            Put[] raise = [new(key, JournalKeys.BytesOf(number))];
-            await store.CommitAsync([StoreCalls.Unchanged(key, found?.Revision)], raise).ConfigureAwait(false);
+            await RemoveAsync(store, keys, again, isGone, isErased).ConfigureAwait(false);
         }
     }
 
@@ -100,16 +107,19 @@ internal static class IndexCleaner
         var pages = rows.Select(row => IndexPage.Parser.ParseFrom(row.Value.Span));
         var deletedTo = new Dictionary<string, long>();
         var ids = pages.SelectMany(page => page.Pointers).Select(pointer => pointer.PersistenceId).Distinct();
-        foreach (var some in ids.Chunk(GetMany.MomentKeysMax))
+        foreach (var some in ids.Select(keys.Of).Chunk(GetMany.MomentKeysMax / 2))
         {
-            var found = await store.GetManyAsync([.. some.Select(id => keys.Of(id).DeletedTo)]).ConfigureAwait(false);
-            foreach (var (id, mark) in some.Zip(found))
+            var found = await store.GetManyAsync([.. some.SelectMany(one => (Key[])[one.DeletedTo, one.Head])])
+                .ConfigureAwait(false);
+            foreach (var (entity, pair) in some.Zip(found.Chunk(2)))
             {
-                deletedTo[id] = mark is null ? 0 : JournalKeys.NumberOf(mark.Value.Span);
+                // An erasure removes its own pointers.
+                var isHeld = pair[1] is { } head && EntityHead.Decode(head.Value.Span) is { IsHeld: true };
+                deletedTo[entity.Id] = pair[0] is { } mark && !isHeld ? JournalKeys.NumberOf(mark.Value.Span) : 0;
             }
         }
 
-        await RemoveAsync(store, keys.Index, rows, one => one.LastSequenceNr <= deletedTo[one.PersistenceId])
+        await RemoveAsync(store, keys.Index, rows, one => one.LastSequenceNr <= deletedTo[one.PersistenceId], _ => false)
             .ConfigureAwait(false);
     }
 }

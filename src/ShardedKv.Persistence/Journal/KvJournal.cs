@@ -51,7 +51,7 @@ internal sealed class KvJournal : AsyncWriteJournal
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         var call = Current.Value ?? new Call(null);
-        var open = await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false);
+        var open = await _journal.OpenToRecoverAsync().ConfigureAwait(false);
         call.Recovered = await _journal.Recoveries
             .ReplayAsync(open.Store, call.Actor, _journal.Keys.Of(persistenceId), fromSequenceNr + 1, call.LastWanted)
             .ConfigureAwait(false);

@@ -175,7 +175,7 @@ public sealed record KvProjection
         return (own.Tag == stored.Tag && prefixFits) || Version < stored.Version
             ? null
             : $"A member defines the projection with {Describe(own)}, but its progress belongs to "
-                + $"{Describe(stored)}. Give it a new name, or call RebuildAsync on that member.";
+                + $"{Describe(stored)}. Give it a new name, or have that member's code rebuild it.";
 
         static string Describe(ProjectionRow row) => $"the tag '{row.Tag}' and the prefix '{row.ReadModelPrefix}'";
     }

@@ -22,6 +22,11 @@ internal static class ProjectionChanges
         id,
         offset);
 
+    /// <summary>Whether a read model had its chance at an event before that was erased and brought back. If it has
+    /// missed it then, it has a gap.</summary>
+    public static bool HadBeforeErasure(ProjectionRow row, StoredEvent one) =>
+        one.Erased is { } erased && (row.BeganAt <= erased.Revision || row.StartOffset >= erased.Offset);
+
     /// <summary>All slices are at the row's start.</summary>
     public static ProjectionState Beginning(ProjectionRow row) => At(row, row.StartOffset);
 

@@ -48,6 +48,7 @@ internal sealed class ProjectionControl(
     {
         await CheckRebuildAsync(stored).ConfigureAwait(false);
         var next = ProjectionChanges.DefinitionOfRebuild(_name, stored.Row, Own);
+        next.BeganAt = await rows.NowAsync(journal).ConfigureAwait(false);
         if (await RebuildsBesideAsync(stored).ConfigureAwait(false))
         {
             return await rows.ReplaceAsync(stored, ProjectionChanges.RebuiltBeside(stored.Row, next))

@@ -16,7 +16,7 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
 
     public static IEnumerable<Key> AllKeys(ProjectionKeys keys) =>
         from kind in Enum.GetValues<NoteKind>()
-        from slice in Enumerable.Range(0, kind == NoteKind.Refusal ? 1 : KvProjection.SlicesMax)
+        from slice in Enumerable.Range(0, kind is NoteKind.Refusal or NoteKind.OtherEvents ? 1 : KvProjection.SlicesMax)
         select keys.Note(kind, slice);
 
     /// <summary>The writes that leave a new or rebuilt projection without notes. It begins with a gap if the index
@@ -87,11 +87,11 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
     /// <returns>False if a warning has changed meanwhile.</returns>
     public async Task<bool> DismissAsync(JournalKeys journal)
     {
-        if (await Rows.UnnotedGapAsync(Stored, journal).ConfigureAwait(false) is var (first, last))
+        foreach (var (kind, first, last) in await Rows.UnnotedAsync(Stored, journal).ConfigureAwait(false))
         {
             try
             {
-                await WarnAsync(NoteKind.Gap, slice: 0, first, last).ConfigureAwait(false);
+                await WarnAsync(kind, slice: 0, first, last).ConfigureAwait(false);
             }
             catch (JobTakenOverException)
             {
@@ -122,6 +122,9 @@ internal sealed record ProjectionNotes(ProjectionRows Rows, StoredProjection Sto
     private Task<bool> CommitAsync(KvRequest write) => Rows.Store.CommitAsync([Rows.Unchanged(Stored)], [write]);
 }
 
+/// <summary>A warning that follows from other rows than the projection's notes.</summary>
+internal readonly record struct UnnotedWarning(NoteKind Kind, long First, long Last);
+
 /// <summary>What holds up a slice.</summary>
 /// <param name="Event">Null if the error is about no event.</param>
 /// <param name="Details">The error with its stack trace, if that is known.</param>
@@ -131,20 +134,27 @@ internal sealed record SliceStop(string Error, EventName? Event, string? Details
 internal sealed record NoteList(List<(Key Key, ProjectionNote Note)> All)
 {
     public IEnumerable<(Key Key, ProjectionNote Note)> Warnings => All.Where(
-        one => !one.Note.IsDismissed && ProjectionKeys.KindOf(one.Key) is NoteKind.Gap or NoteKind.OlderVersion);
+        one => !one.Note.IsDismissed && ProjectionKeys.KindOf(one.Key) is not (NoteKind.Hang or NoteKind.Refusal));
 
-    public static string TextOf(NoteKind kind, long first, long last) => kind == NoteKind.Gap
-        ? $"Events from offset {first} to {last} may be missing in the read model, because they were deleted or erased "
-            + "before the projection got to them. The settings keep-deleted-events and kept-size-max keep more."
-        : $"An older version has handled events up to offset {last} after this version had taken over. Rebuild the "
-            + "projection if their results differ.";
-
-    /// <summary>Adds a gap to this list only, unless a stored note reaches as far.</summary>
-    public void AddGap(ProjectionKeys keys, long first, long last)
+    public static string TextOf(NoteKind kind, long first, long last) => kind switch
     {
-        if (!All.Exists(one => ProjectionKeys.KindOf(one.Key) == NoteKind.Gap && one.Note.LastOffset >= last))
+        NoteKind.Gap =>
+            $"Events from offset {first} to {last} may be missing in the read model, because they were deleted or erased "
+            + "before the projection got to them. The settings keep-deleted-events and kept-size-max keep more.",
+        NoteKind.OtherEvents =>
+            "An entity was erased, and then imported or restored with events that may differ from the erased ones. The "
+            + "projection has left them out, so that none counts twice. Rebuild it to count exactly those.",
+        _ => $"An older version has handled events up to offset {last} after this version had taken over. Rebuild the "
+            + "projection if their results differ.",
+    };
+
+    /// <summary>Adds a warning to this list only, unless a stored note reaches as far.</summary>
+    public void Add(ProjectionKeys keys, UnnotedWarning warning)
+    {
+        var (kind, first, last) = warning;
+        if (!All.Exists(one => ProjectionKeys.KindOf(one.Key) == kind && one.Note.LastOffset >= last))
         {
-            All.Add((keys.Note(NoteKind.Gap, 0), new ProjectionNote { FirstOffset = first, LastOffset = last }));
+            All.Add((keys.Note(kind, 0), new ProjectionNote { FirstOffset = first, LastOffset = last }));
         }
     }
 

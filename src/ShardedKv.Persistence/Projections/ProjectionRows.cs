@@ -7,6 +7,7 @@ using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Queries;
 
 namespace ShardedKv.Persistence.Projections;
@@ -55,15 +56,11 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     /// <summary>It reads no event, and so needs no actor system.</summary>
     public async Task<KvProjectionStatus> StatusAsync(string name, StoredProjection stored, JournalKeys journal)
     {
-        var gap = await UnnotedGapAsync(stored, journal).ConfigureAwait(false);
+        var unnoted = await UnnotedAsync(stored, journal).ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
         var notes = await new ProjectionNotes(this, stored).ListAsync().ConfigureAwait(false);
         var offset = slices.Min(slice => slice.Offset);
-        if (gap is var (first, last))
-        {
-            notes.AddGap(Keys, first, last);
-        }
-
+        unnoted.ForEach(warning => notes.Add(Keys, warning));
         var waiting = await FirstAfterAsync(offset, stored, journal).ConfigureAwait(false);
         var (percent, replayStops) = await ReplayAsync(stored, offset).ConfigureAwait(false);
         var stuck = notes.Stuck(slices).Concat(replayStops.Select(stop => stop with
@@ -99,16 +96,29 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
         await IStoreInternals.Of(Store.Store).GetLevelAsync(Store.Cancellation).ConfigureAwait(false)
             >= FeatureLevels.ReadModels;
 
-    /// <summary>The offsets of a gap that no slice may have noted yet: events have left the index before the projection
-    /// got there, or a slice has passed over kept events.</summary>
-    public async Task<(long First, long Last)?> UnnotedGapAsync(StoredProjection stored, JournalKeys journal)
+    /// <summary>The value of <see cref="ProjectionRow.BeganAt"/> for a read model that begins now.</summary>
+    public async Task<long> NowAsync(JournalKeys journal) => await HasLevelAsync().ConfigureAwait(false)
+        ? await Store.ShardRevisionAsync(journal.Index.State).ConfigureAwait(false)
+        : 0;
+
+    /// <summary>The warnings that no slice may have noted: events have left the index before the projection got there,
+    /// a slice has passed over kept events, or an entity has come back with other events.</summary>
+    public async Task<List<UnnotedWarning>> UnnotedAsync(StoredProjection stored, JournalKeys journal)
     {
-        var removed = await Store.GetNumberAsync(journal.Index.Removed(IndexList.Of(journal, stored.Tag).Pages))
-            .ConfigureAwait(false);
+        var (list, beganAt) = (IndexList.Of(journal, stored.Tag).Pages, stored.Row.BeganAt);
+        var removed = await IndexCleaner.RemovedAsync(Store, journal.Index, list, beganAt).ConfigureAwait(false);
+        var differs = await Store.GetAsync(journal.Index.Differs).ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
         var behind = await GapOfKeptEventsAsync(stored, slices, journal).ConfigureAwait(false);
         var slowest = slices.Min(slice => slice.Offset);
-        return removed > slowest ? (behind?.First ?? slowest + 1, Math.Max(removed.Value, behind?.Last ?? 0)) : behind;
+        var gap = removed > slowest ? (behind?.First ?? slowest + 1, Math.Max(removed, behind?.Last ?? 0)) : behind;
+        List<UnnotedWarning> warnings = gap is var (first, last) ? [new(NoteKind.Gap, first, last)] : [];
+        if (differs is not null && JournalKeys.NumberOf(differs.Value.Span) >= beganAt)
+        {
+            warnings.Add(new(NoteKind.OtherEvents, 0, differs.Revision.Value));
+        }
+
+        return warnings;
     }
 
     /// <summary>The offsets at which slices without <see cref="SliceRow.ReadsKeptEvents"/> may have passed over kept
@@ -189,6 +199,7 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     {
         var notes = await ProjectionNotes.AtBeginningAsync(this, journal, row.StartOffset).ConfigureAwait(false);
         var listed = new Put(Keys.Listed, Encoding.UTF8.GetBytes(Keys.Name));
+        row.BeganAt = await NowAsync(journal).ConfigureAwait(false);
         row.IsPaused = row.FoundKeys = row.ReadModelPrefix.Length > 0
             && await HasKeysAsync(ReadModelOf(row)).ConfigureAwait(false);
         await Store.CommitAsync(

@@ -24,8 +24,8 @@ internal sealed class SliceCommits(HeldSlice slice)
     /// of waiting for one after the other.</summary>
     private ImmutableArray<Key> _usualKeys = [];
 
-    /// <summary>The slice's row as the last batch has written it. It is null after a conflict. Until then, a batch
-    /// assumes that no other member has interfered, and leaves the check to its commit.</summary>
+    /// <summary>The slice's row as the last batch has written it. The next batch's first attempt assumes that no
+    /// other member has interfered since, and leaves the check to its commit. It is null after a failure.</summary>
     private byte[]? _written;
 
     /// <summary>Whether the last batch has only added values, so that the commit can check the guesses too.</summary>

@@ -108,13 +108,14 @@ internal sealed class SliceRunner(HeldSlice slice, JournalKeys journal, ILogging
     {
         var reader = new QueryReader(_rows.Store, journal, interest, isLive: !_rows.Keys.IsOfRebuild);
         var usual = _rows with { Keys = new(_rows.Keys.Journal, _rows.Keys.Name) };
+        var list = IndexList.Of(journal, slice.Stored.Tag);
         for (; ; await Task.Delay(ReplayInterval, slice.Stop).ConfigureAwait(false))
         {
             var end = _rows.Keys.IsOfRebuild
                 ? (await usual.ReadSliceAsync(slice.Number).ConfigureAwait(false)).Offset
                 : long.MaxValue;
             var pages = end > after
-                ? reader.SliceAsync(IndexList.Of(journal, slice.Stored.Tag), after, end, slice.Wants)
+                ? reader.SliceAsync(list, after, end, slice.Stored.Row.BeganAt, slice.Wants)
                 : AsyncEnumerable.Empty<SlicePage>();
             await foreach (var page in pages.ConfigureAwait(false))
             {

@@ -176,9 +176,11 @@ internal sealed class SliceWriter(
             for (var isFull = false; batch.Handled < batch.Events.Count && !isFull; batch.Handled++)
             {
                 var before = transaction?.Fullness ?? 0;
-                if (!skips.GetValueOrDefault(batch.Events[batch.Handled].Offset).IsLeftOut)
+                var one = batch.Events[batch.Handled];
+                if (!skips.GetValueOrDefault(one.Offset).IsLeftOut
+                    && !ProjectionChanges.HadBeforeErasure(slice.Stored.Row, one.Numbered.Event))
                 {
-                    await HandleOneAsync(batch.Events[batch.Handled], transaction).ConfigureAwait(false);
+                    await HandleOneAsync(one, transaction).ConfigureAwait(false);
                 }
 
                 // The next event is taken to be as large as the largest one so far.
@@ -198,11 +200,12 @@ internal sealed class SliceWriter(
         // Reminders stay as they are even for an old event that is handled for the first time, because the events after
         // it have already had their effects on them.
         var (row, (id, (sequenceNr, stored), offset)) = (slice.Stored.Row, one);
-        var isOld = row.BeforeRebuilds.Count > 0 && ProjectionChanges.Covers(row.BeforeRebuilds, id, offset);
+        var isBack = stored.Erased is not null;
+        var isOld = row.BeforeRebuilds.Count > 0 && (isBack || ProjectionChanges.Covers(row.BeforeRebuilds, id, offset));
         transaction?.Event = new(id, sequenceNr, stored.Timestamp, isOld);
         var isReplay = isOld && (skips.TryGetValue(offset, out var skip)
             ? skip.WasHandled
-            : ProjectionChanges.HadGot(row, id, offset, stored.Tags));
+            : isBack || ProjectionChanges.HadGot(row, id, offset, stored.Tags));
         hangs.Begin(one);
         try
         {

@@ -95,11 +95,12 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
     /// <summary>Yields the events of some persistence IDs, also the deleted ones that are kept. The pages' offsets also
     /// pass the events of other IDs, which are not read.</summary>
     /// <param name="end">The last offset. Unless the reader is live, the index must have reached it.</param>
+    /// <param name="beganAt">See <see cref="ProjectionRow.BeganAt"/>.</param>
     /// <param name="isWanted">Whether the event of an ID at an offset is wanted.</param>
     /// <returns>A page's list is emptied when the next page is asked for, so that a waiting reader holds no events.
     /// </returns>
     public async IAsyncEnumerable<SlicePage> SliceAsync(
-        IndexList list, long after, long end, Func<string, long, bool> isWanted)
+        IndexList list, long after, long end, long beganAt, Func<string, long, bool> isWanted)
     {
         (long First, long Last)? gap = null;
         var reader = new PointedEvents(store, keys, Miss);
@@ -137,8 +138,7 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInter
         Miss(after, await RemovedAsync().ConfigureAwait(false));
         yield return PageOf([], end);
 
-        async Task<long> RemovedAsync() =>
-            await store.GetNumberAsync(keys.Index.Removed(list.Pages)).ConfigureAwait(false) ?? 0;
+        Task<long> RemovedAsync() => IndexCleaner.RemovedAsync(store, keys.Index, list.Pages, beganAt);
 
         void Miss(long first, long last) => gap = last <= after
             ? gap

@@ -28,14 +28,16 @@ internal sealed class KvSnapshotStore : SnapshotStore
 
     protected override bool AroundReceive(Receive receive, object message)
     {
-        // The base class would delete the snapshot with the failed one's sequence number. That can be an earlier, good
-        // one, and a save here is atomic, so it leaves nothing to clean up.
-        if (message is SaveSnapshotFailure)
+        // After a failure, the base class would delete the snapshot with that sequence number. That can be an earlier,
+        // good one, and a save here is atomic, so it leaves nothing to clean up.
+        if (message is SaveSnapshotSuccess or SaveSnapshotFailure)
         {
             Sender.Tell(message);
+            _journal.Recoveries.CountSave(Sender, -1);
             return true;
         }
 
+        _journal.Recoveries.CountSave(message is SaveSnapshot ? Sender : null, 1);
         var changed = message switch
         {
             SaveSnapshot save => save.Metadata.PersistenceId,
@@ -61,16 +63,17 @@ internal sealed class KvSnapshotStore : SnapshotStore
         using (var turn = _journal.Snapshots.Enter(persistenceId))
         {
             await turn.BegunElsewhere;
-            var store = (await _journal.OpenToRecoverAsync(persistenceId).ConfigureAwait(false)).Store;
+            var store = (await _journal.OpenToRecoverAsync().ConfigureAwait(false)).Store;
             var entity = _journal.Keys.Of(persistenceId);
             var rows = new SnapshotRows(store, entity);
-            await _journal.Recoveries.LoadAsync(
+            var isThere = await _journal.Recoveries.LoadAsync(
                 store,
                 Current.Value.Actor,
                 entity,
                 SnapshotRows.BoundsOf(criteria),
                 async row => (found = await rows.ReadAsync(row).ConfigureAwait(false)) is not null)
                 .ConfigureAwait(false);
+            found = isThere ? found : null;
         }
 
         return found is null ? null : new SelectedSnapshot(

@@ -26,8 +26,11 @@ internal static class Refusals
     };
 
     public static KvPersistenceException Fenced(string id) => new(
-        $"Nothing was changed, because '{id}' was erased, imported or restored after its actor had started. Stop the "
-        + "actor, so that it recovers again.");
+        $"Nothing was changed, because '{id}' was erased, imported or restored after its actor had started. The "
+        + "actor has to recover again.");
+
+    public static KvPersistenceException Held(string id) => new(
+        $"'{id}' cannot be used, because it is being erased, imported or restored. If that was interrupted, run it again.");
 
     public static KvPersistenceException Contended(string id) =>
         new($"Cannot change the snapshots of '{id}', because another process keeps changing them.");

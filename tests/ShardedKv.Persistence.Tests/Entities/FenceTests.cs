@@ -17,7 +17,7 @@ public sealed class FenceTests : DoubleSpec
     [Theory, MemberData(nameof(Diary.Changes), MemberType = typeof(Diary))]
     public async Task An_erasure_fences_the_actor_although_its_successor_is_at_the_same_number(Change change)
     {
-        var old = await new Diary(System, "a").WriteAsync("a*b");
+        var old = await new Diary(Start(store: LevelStore.Deaf(Store)), "a").WriteAsync("a*b");
         await Queries.EraseAsync(["a"]);
         await new Diary(Start(), "a").WriteAsync("x*y");
 
@@ -31,7 +31,7 @@ public sealed class FenceTests : DoubleSpec
     public async Task An_actor_that_has_only_recovered_cannot_bring_an_erased_entity_back(Change change)
     {
         await new Diary(System, "secret").WriteAsync("a*");
-        var old = new Diary(Start(), "secret");
+        var old = new Diary(Start(store: LevelStore.Deaf(Store)), "secret");
         await old.ReadAsync();
         await Queries.EraseAsync(["secret"]);
 
@@ -70,7 +70,8 @@ public sealed class FenceTests : DoubleSpec
     [Theory, MemberData(nameof(Diary.Changes), MemberType = typeof(Diary))]
     public async Task An_actor_from_below_the_feature_level_goes_on_above_it_and_is_fenced_there(Change change)
     {
-        var store = new LevelStore(Store) { Level = FeatureLevels.Entities - 1 };
+        var store = LevelStore.Deaf(Store);
+        store.Level = FeatureLevels.Entities - 1;
         store.After = request => request.NeededLevel > store.Level
             ? throw new InvalidOperationException($"{request} was sent below its level.")
             : Task.CompletedTask;

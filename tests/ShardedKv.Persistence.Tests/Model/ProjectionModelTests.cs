@@ -6,6 +6,9 @@ using Akka.Actor.Dsl;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Data;
+using ShardedKv.Persistence.Tests.Entities;
+using ShardedKv.Persistence.Tests.Repairs;
 using ShardedKv.TestKit;
 using ShardedKv.Testing.Journals;
 
@@ -31,6 +34,19 @@ public sealed class ProjectionModelTests : DoubleSpec
     private readonly List<string> _story = [];
     private readonly HashSet<string> _erased = [];
     private readonly HashSet<string> _haveDeleted = [];
+
+    /// <summary>An actor for each customer, which only recovers. So it shows the state of the last repair.</summary>
+    private readonly Dictionary<string, Diary> _actors = [];
+
+    /// <summary>An earlier export of some customers.</summary>
+    private readonly Dictionary<string, List<ExportLine>> _exports = [];
+
+    /// <summary>The customers that were erased or replaced while the projection may have been behind.</summary>
+    private readonly HashSet<string> _repaired = [];
+
+    /// <summary>Those whose reminders the model cannot know, because it does not know how far the projection was.
+    /// </summary>
+    private readonly HashSet<string> _everRepaired = [];
 
     /// <summary>The customers that had deleted events, which nothing kept, when a rebuild began.</summary>
     private readonly HashSet<string> _mayLackEvents = [];
@@ -102,7 +118,10 @@ public sealed class ProjectionModelTests : DoubleSpec
         var customer = Customers.ElementAtOrDefault(_random.Next(5)) ?? $"c{_events.Count}";
         var (step, run) = (_random.Next(100), _events.ContainsKey(customer)) switch
         {
-            ( < 43, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
+            ( < 35, _) or (_, false) => ($"write {customer}", () => WriteAsync(customer)),
+            ( < 38, _) => ($"export {customer}", () => ExportAsync(customer)),
+            ( < 41, _) => ($"restore {customer}", () => RestoreAsync(customer)),
+            ( < 43, _) => ($"rewind {customer}", () => RewindAsync(customer)),
             ( < 47, _) => ($"large {customer}", () => WriteLargeAsync(customer)),
             ( < 58, _) => ($"wait {customer}", () => WaitAsync(customer)),
             ( < 70, _) => ($"delete {customer}", () => DeleteAsync(customer)),
@@ -215,7 +234,7 @@ public sealed class ProjectionModelTests : DoubleSpec
         {
             events.Add(happening);
             written.Add(journal.Event(events.Count, new Tagged(happening.ToString(), ["t"])));
-            _ = happening == Happening.Placed ? _open.Add(ModelShop.NameOf(customer, events.Count))
+            _ = happening == Happening.Placed ? IsKnown(customer) && _open.Add(ModelShop.NameOf(customer, events.Count))
                 : happening == Happening.Paid && _open.Remove(ModelShop.NameOf(customer, events.Count - 1));
         }
 
@@ -229,12 +248,77 @@ public sealed class ProjectionModelTests : DoubleSpec
         return new JournalDriver(_writer, customer).Delete(Math.Max(1, _events[customer].Count - _random.Next(3)));
     }
 
-    private Task EraseAsync(string customer)
+    private async Task EraseAsync(string customer)
     {
         _erased.Add(customer);
+        var actor = await BeginRepairAsync(customer);
+        await RunningAsync(ShardedKvPersistence.Get(_writer).ReadJournal.EraseAsync([customer]));
+        Assert.Equal("", await actor.ReadAsync());
+    }
+
+    private async Task<Diary> BeginRepairAsync(string customer)
+    {
+        _repaired.Add(customer);
+        _everRepaired.Add(customer);
         _awaited.TryRemove(customer, out _);
         _open.RemoveWhere(name => !IsKnown(name));
-        return RunningAsync(ShardedKvPersistence.Get(_writer).ReadJournal.EraseAsync([customer]));
+        var actor = _actors.TryGetValue(customer, out var running) ? running : _actors[customer] = new(_writer, customer);
+        await actor.ReadAsync();
+        return actor;
+    }
+
+    private async Task ExportAsync(string customer) => _exports[customer] = await new Support(_store).ExportAsync(customer);
+
+    /// <summary>Brings the same events back, after an erasure or in their place. A rebuild may come in between.
+    /// </summary>
+    private async Task RestoreAsync(string customer)
+    {
+        var (isSettled, way) = (_random.Next(3) > 0, _random.Next(3));
+        await (isSettled ? CheckAsync() : Task.CompletedTask);
+        var (export, wasExact) = (await new Support(_store).ExportAsync(customer), !_repaired.Contains(customer));
+        var actor = await BeginRepairAsync(customer);
+        if (way > 0)
+        {
+            await RunningAsync(new Support(_store).EraseAsync(customer));
+            Assert.Equal("", await actor.ReadAsync());
+            await (way > 1 ? RebuildAsync() : Task.CompletedTask);
+        }
+
+        await ImportAsync(actor, export);
+
+        // A projection that had caught up must be exact, and have no reason for a warning.
+        _ = isSettled && wasExact && (_keepsForRebuilds || !_haveDeleted.Contains(customer)) && _repaired.Remove(customer);
+    }
+
+    /// <summary>Replaces a customer with an earlier export. The projection has to warn until it is rebuilt.</summary>
+    private async Task RewindAsync(string customer)
+    {
+        if (!_exports.Remove(customer, out var export) || export[0].Entity!.HighestSequenceNr == _events[customer].Count)
+        {
+            return;
+        }
+
+        await ImportAsync(await BeginRepairAsync(customer), export);
+        _events[customer] = _events[customer][..(int)export[0].Entity!.HighestSequenceNr];
+        Assert.Contains("may differ", (await Projections.GetStatusAsync(Name)).Warning, StringComparison.Ordinal);
+        do
+        {
+            await RebuildAsync();
+        }
+        while (await Record.ExceptionAsync(() => RunningAsync(Projections.WaitForRebuildAsync(Name, Patience)))
+            is KvPersistenceException);
+
+        Assert.DoesNotContain("may differ", (await Projections.GetStatusAsync(Name)).Warning ?? "", StringComparison.Ordinal);
+        await CheckAsync();
+    }
+
+    private async Task ImportAsync(Diary actor, List<ExportLine> export)
+    {
+        await RunningAsync(new Support(_store).ImportAsync(export, "replace"));
+        var events = _events[export[0].Entity!.PersistenceId];
+        Assert.Equal(
+            string.Concat(export.Select(line => line.Event is { IsDeleted: null } one ? $"{events[(int)one.SequenceNr - 1]}" : "")),
+            await actor.ReadAsync());
     }
 
     private async Task RebuildAsync()
@@ -258,7 +342,7 @@ public sealed class ProjectionModelTests : DoubleSpec
     {
         await RunningAsync(Projections.ResumeAsync(Name));
         await RunningAsync(Projections.WaitForEventAsync(Name, customer, _events[customer].Count, Patience));
-        if (_keepsForRebuilds || !_haveDeleted.Contains(customer))
+        if (!_repaired.Contains(customer) && (_keepsForRebuilds || !_haveDeleted.Contains(customer)))
         {
             await ReadAsync(customer, _awaited[customer] = _events[customer].Count);
         }
@@ -323,7 +407,8 @@ public sealed class ProjectionModelTests : DoubleSpec
         {
             var handled = ModelShop.NumbersIn(await _store.GetAsync<string>($"log/{customer}"));
             var all = Enumerable.Range(1, events.Count).Select(number => (long)number);
-            var mayLack = reportsGap && (_erased.Contains(customer) || _mayLackEvents.Contains(customer));
+            var mayLack = _erased.Contains(customer)
+                || (reportsGap && (_repaired.Contains(customer) || _mayLackEvents.Contains(customer)));
             Assert.True(
                 handled.SequenceEqual(mayLack ? all.Intersect(handled) : all),
                 $"Of the {events.Count} events of {customer} it has {string.Join(',', handled)}. Gap: {reportsGap}.");
@@ -332,7 +417,7 @@ public sealed class ProjectionModelTests : DoubleSpec
         }
 
         await CheckSharedValuesAsync(happenings);
-        Assert.False(reportsGap && _erased.Count + _mayLackEvents.Count == 0, "It reports a gap, but has none.");
+        Assert.False(reportsGap && _repaired.Count + _mayLackEvents.Count == 0, "It reports a gap, but has none.");
         Assert.Equal(recount, await ModelShop.Orders.ListAsync(_store).Select(one => one.Value).ToListAsync());
         await RunningAsync(ModelShop.Orders.BuildIndexesAsync(_store));
         Assert.Equal(
@@ -356,8 +441,7 @@ public sealed class ProjectionModelTests : DoubleSpec
         _open.Clear();
     }
 
-    /// <summary>The model cannot know how far the projection had got with a customer who was erased.</summary>
-    private bool IsKnown(string reminder) => !_erased.Contains(reminder.Split('/')[0]);
+    private bool IsKnown(string reminder) => !_everRepaired.Contains(reminder.Split('/')[0]);
 
     /// <summary>Lets the store's time pass until a task is done.</summary>
     private async Task RunningAsync(Task task)

@@ -14,6 +14,9 @@ public sealed class EntityRepairTests(RepairedNode node)
     {
         await using (var application = node.Application("exact"))
         {
+            var projections = ShardedKvPersistence.Get(application.System).Projections;
+            projections.Start(KvProjection.AtLeastOnce("keeper", null, (_, _) => Task.CompletedTask));
+            await projections.PauseAsync("keeper");
             var order = new JournalDriver(application.System, "order 1");
             await order.Write(order.Events(1, 5));
             await order.Write(order.Event(6, new Tagged(Enumerable.Repeat((byte)0xFF, 400_000).ToArray(), ["big"])));
@@ -24,6 +27,7 @@ public sealed class EntityRepairTests(RepairedNode node)
 
         const string entity = "journal=exact&id=order%201";
         var export = await node.TextAsync($"entities/export?{entity}");
+        Assert.Equal(3, export.Split('\n').Count(line => line.Contains("\"isDeleted\":true", StringComparison.Ordinal)));
         var snapshot = (await node.GetAsync($"snapshots?{entity}"))["snapshots"]![0]!;
         Assert.Equal((3, true), ((int)snapshot["sequenceNr"]!, $"{snapshot["payload"]}".EndsWith('€')));
         await node.SkvAsync(0, "backups", "take");
@@ -97,7 +101,7 @@ public sealed class EntityRepairTests(RepairedNode node)
     [Theory, MemberData(nameof(Diary.Changes), MemberType = typeof(Diary))]
     public async Task An_import_fences_the_actor_although_it_ends_at_the_same_number(Change change)
     {
-        await using var application = node.Application($"fenced-{(int)change}");
+        await using var application = node.Application($"fenced-{(int)change}", isDeaf: true);
         var old = await new Diary(application.System, "a").WriteAsync("a*b");
         var export = await node.TextAsync($"entities/export?journal=fenced-{(int)change}&id=a");
 
@@ -106,6 +110,23 @@ public sealed class EntityRepairTests(RepairedNode node)
         Assert.Contains("was erased, imported or restored", await old.TryAsync(change), StringComparison.Ordinal);
         Assert.Equal(export, await node.TextAsync($"entities/export?journal=fenced-{(int)change}&id=a"));
         Assert.Equal("a*bc", await (await new Diary(application.System, "a").WriteAsync("c")).ReadAsync());
+    }
+
+    [Fact]
+    public async Task An_erasure_is_refused_if_the_entity_has_changed_since_its_plan()
+    {
+        await using var application = node.Application("planned");
+        var actor = await new Diary(application.System, "a").WriteAsync("a");
+        const string erase = "entities/erase?journal=planned&id=a";
+        var planned = await node.PlannedRevisionAsync(erase);
+        await actor.WriteAsync("b");
+
+        Assert.Contains("has changed", await node.PostAsync(409, $"{erase}&confirm=true&revision={planned}"),
+            StringComparison.Ordinal);
+
+        Assert.Equal("ab", await actor.ReadAsync());
+        await node.PostAsync(200, $"{erase}&confirm=true&revision={await node.PlannedRevisionAsync(erase)}");
+        Assert.Equal("", await actor.ReadAsync());
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class RepairedNode : IAsyncLifetime, ICollectionFixture<RepairedNo
     }
 
     /// <summary>An application with this journal.</summary>
-    public SystemScope Application(string journal) => new(ActorSystem.Create(
+    public SystemScope Application(string journal, bool isDeaf = false) => new(ActorSystem.Create(
         "application",
         BootstrapSetup.Create().WithConfig($"""
             akka.loglevel = OFF
@@ -44,7 +44,7 @@ public sealed class RepairedNode : IAsyncLifetime, ICollectionFixture<RepairedNo
             akka.persistence.journal.plugin = "akka.persistence.journal.sharded-kv"
             akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.sharded-kv"
             akka.persistence.sharded-kv.name = {journal}
-            """).And(new KvPersistenceSetup(Client))));
+            """).And(new KvPersistenceSetup(isDeaf ? LevelStore.Deaf(Client) : Client))));
 
     /// <returns>The output and the errors.</returns>
     public async Task<string> SkvAsync(int expected, params string[] arguments)
@@ -58,6 +58,13 @@ public sealed class RepairedNode : IAsyncLifetime, ICollectionFixture<RepairedNo
 
     public Task<string> TextAsync(string target) =>
         _http.GetStringAsync(new Uri(_cluster.Addresses[0], $"v1/{target}"));
+
+    /// <summary>The revision in the plan of a repair.</summary>
+    public async Task<long> PlannedRevisionAsync(string target)
+    {
+        using var response = await _http.PostAsync(new Uri(_cluster.Addresses[0], $"v1/{target}"), null);
+        return (long)JsonNode.Parse(await response.Content.ReadAsStringAsync())!["revision"]!;
+    }
 
     /// <returns>The message, or the problem's detail.</returns>
     public async Task<string> PostAsync(int expected, string target, string body = "")

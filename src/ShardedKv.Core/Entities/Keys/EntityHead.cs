@@ -12,8 +12,14 @@ internal readonly record struct EntityHead(long Life, long Highest)
     /// <summary>Lives begin here, above every sequence number that an entity can reach.</summary>
     public const long LifeMin = 1L << 62;
 
+    /// <summary>The lives from here on are those that a repair gives an entity while it works.</summary>
+    public const long HeldMin = long.MaxValue - uint.MaxValue;
+
     /// <summary>A head with a life has two numbers. The sequence number always comes last.</summary>
     private const int BytesWithLife = 2 * sizeof(long);
+
+    /// <summary>Whether an erasure or an import has begun and not ended, so that no actor may recover.</summary>
+    public bool IsHeld => Life >= HeldMin;
 
     /// <returns>Null if the value is no head.</returns>
     public static EntityHead? Decode(ReadOnlySpan<byte> value) => value.Length is sizeof(long) or BytesWithLife

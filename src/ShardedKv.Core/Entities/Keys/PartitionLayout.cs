@@ -30,6 +30,8 @@ internal readonly struct PartitionLayout(ReadOnlyMemory<byte> place)
             ? new PartitionLayout(key[(ReservedKeys.Prefix.Length + 1)..^1])
             : null;
 
+    public static ushort ShortHashOf(ReadOnlySpan<byte> id) => (ushort)(RoutingKey.Of(id).Value >> 16);
+
     /// <summary>Holds the <see cref="EntityHead"/>.</summary>
     public byte[] Head(ReadOnlySpan<byte> id) => Of(PersistenceKeys.Watchable, 'h', id);
 
@@ -52,13 +54,13 @@ internal readonly struct PartitionLayout(ReadOnlyMemory<byte> place)
         return key;
     }
 
-    /// <summary>An empty value that refuses a writer which has outlived an entity. It has only 16 bits of a hash of the
+    /// <summary>Refuses a writer which has outlived an entity. It has only 16 bits of a hash of the
     /// ID, which identify nobody.</summary>
     /// <param name="mark">A life that has ended, or the highest sequence number at an erasure.</param>
     public byte[] Ended(ReadOnlySpan<byte> id, long mark)
     {
         var key = Make(PersistenceKeys.Stored, (byte)'g', sizeof(ushort) + sizeof(long), out var rest);
-        BinaryPrimitives.WriteUInt16BigEndian(rest, (ushort)(RoutingKey.Of(id).Value >> 16));
+        BinaryPrimitives.WriteUInt16BigEndian(rest, ShortHashOf(id));
         BinaryPrimitives.WriteInt64BigEndian(rest[sizeof(ushort)..], mark);
         return key;
     }
