@@ -14,7 +14,8 @@ public static class KvCollectionHosting
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>Builds the collection's new indexes in the background, and logs an error while it cannot. It also logs
-    /// the warnings of <see cref="KvCollection{T}.CheckIndexesAsync"/>.</summary>
+    /// the warnings of <see cref="KvCollection{T}.CheckIndexesAsync"/>, and tells repairs the unique fields of the
+    /// values that they are about to store.</summary>
     /// <param name="view">Adds the prefix or the serializer with which the application uses the collection.</param>
     public static AkkaConfigurationBuilder WithCollection<T>(
         this AkkaConfigurationBuilder builder, KvCollection<T> collection, Func<IKvStore, IKvStore>? view = null)
@@ -34,6 +35,17 @@ public static class KvCollectionHosting
             store = view?.Invoke(store) ?? store;
             _ = RepeatAsync(log, $"build the indexes of '{collection.Name}'", BuildAsync, stop.Token);
             _ = RepeatAsync(log, $"check the indexes of '{collection.Name}'", CheckAsync, stop.Token);
+            if (collection.Indexes.Any(index => index.IsUnique))
+            {
+                _ = RepeatAsync(log, $"answer the repairs of '{collection.Name}'", AnswerAsync, stop.Token);
+            }
+
+            async Task<bool> AnswerAsync()
+            {
+                await new FieldRequests(collection.In(store).Current).AnswerAsync(collection, stop.Token)
+                    .ConfigureAwait(false);
+                return false;
+            }
 
             async Task<bool> BuildAsync()
             {
@@ -69,7 +81,8 @@ public static class KvCollectionHosting
                 }
             }
             catch (Exception failure)
-                when (failure is KvUnavailableException or KvOutcomeUnknownException or OperationCanceledException)
+                when (failure is KvUnavailableException or KvOutcomeUnknownException or OperationCanceledException
+                    or WatchException { Reply: not Rejected })
             {
                 // The store is starting or busy, so the next attempt comes soon.
             }

@@ -185,7 +185,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
                 $"The mode 'replace' takes {ReplacedMax:n0} values. Drop the collection, and import it then.");
         }
 
-        List<ExportedValue> wanted = [];
+        List<(Key Id, ExportedValue Value)> changed = [];
         var stored = store.GetManyAsync(values.Select(one => store.Keys.Value(one.Id.Span)), call.Cancellation);
         await foreach (var ((id, value), found) in values.ToAsyncEnumerable().Zip(stored).ConfigureAwait(false))
         {
@@ -198,11 +198,14 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             if (old?.Span.SequenceEqual(value.Bytes.Span) != true)
             {
                 (old is null ? _missing : _different).Add(value.Id);
-                wanted.AddRange(old is null || _mode != RepairRoutes.Add ? [Checked(definition, id, value, old)] : []);
+                changed.AddRange(old is null || _mode != RepairRoutes.Add ? [(id, Checked(definition, id, value, old))] : []);
             }
         }
 
         await call.ReserveAsync(8L * _imported.Count).ConfigureAwait(false);
+        var wanted = await Task.WhenAll(changed.Select(one => WithUniqueFieldsAsync(definition, one.Id, one.Value)))
+            .ConfigureAwait(false);
+        _unindexed += wanted.Count(value => FieldsOf(definition, value).Count < definition.Indexes.Length);
         var areStored = writes ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
         foreach (var (value, _) in wanted.Zip(areStored).Where(one => !one.Second))
         {
@@ -220,7 +223,6 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var known = FieldsOf(definition, value);
         CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
         CollectionWriter.Checked(store, definition, id, value.Bytes, known);
-        _unindexed += known.Count < definition.Indexes.Length ? 1 : 0;
         if (known.Count > 0)
         {
             _model ??= value.Bytes;
@@ -247,11 +249,23 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         return value;
     }
 
+    private async Task<ExportedValue> WithUniqueFieldsAsync(StoredCollection definition, Key id, ExportedValue value)
+    {
+        if (CollectionRepairs.UniqueIndexBeyond(FieldsOf(definition, value), definition) is null
+            || await CollectionRepairs.AskForFieldsAsync(call, store, definition, id, value.Bytes).ConfigureAwait(false)
+                is not { Count: > 0 } known)
+        {
+            return value;
+        }
+
+        return Exports.WithFields(value, known) with { IsIndexedHere = true };
+    }
+
     private List<IndexFields> FieldsOf(StoredCollection definition, ExportedValue value) =>
         value.Index is not { } computed || computed.Checksum != Exports.ChecksumOf(value, computed.Fields) ? [] :
         [
             .. from index in definition.Indexes
-               where header.Indexes.Any(one => one?.Name == index.Name && one.Kind == index.Kind)
+               where value.IsIndexedHere || header.Indexes.Any(one => one?.Name == index.Name && one.Kind == index.Kind)
                let fields = computed.Fields.GetValueOrDefault(index.Name)
                where fields?.All(field => field?.Bytes.Length is > 0 and <= FieldEncoding.BytesMax) == true
                select new IndexFields(index, [.. fields.Select(field => Key.Of(field.Bytes)).Distinct()]),

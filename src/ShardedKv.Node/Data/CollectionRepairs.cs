@@ -2,6 +2,7 @@ using System.Text;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Http.Json;
 using ShardedKv.Http.Routes;
 using ShardedKv.Persistence.Projections;
@@ -36,17 +37,21 @@ internal static class CollectionRepairs
             return new() { Count = 0, Message = $"Nothing was changed, because {named} is like that already." };
         }
 
+        var known = await AskForFieldsAsync(call, store, definition, id, payload).ConfigureAwait(false);
+        var later = known.Count < definition.Indexes.Length ? WhenIndexed(definition) : "";
         call.Confirm(
-            $"This {(before is null ? "adds" : "replaces")} {named}. {WhenIndexed(definition)}"
-            + (definition.Indexes.IsEmpty ? "" : LookupsMayFail)
+            $"This {(before is null ? "adds" : "replaces")} {named}. {later}{(later.Length > 0 ? LookupsMayFail : "")}"
             + $"{await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false)}".TrimEnd() + changes,
             revision);
         await WriteAsync(call, store, id, async (writer, current) =>
         {
+            var fields = current.Version == definition.Version
+                ? known
+                : await AskForFieldsAsync(call, store, current, id, payload).ConfigureAwait(false);
             CheckPut(store, current, payload.Length, known: 0);
-            await writer.PutAsync(current, id, payload, []).ConfigureAwait(false);
+            await writer.PutAsync(current, id, payload, fields).ConfigureAwait(false);
         }).ConfigureAwait(false);
-        return new() { Count = 1, Message = $"Stored {named}. {WhenIndexed(definition)}".TrimEnd() };
+        return new() { Count = 1, Message = $"Stored {named}. {later}".TrimEnd() };
     }
 
     public static async Task<RepairDocument> DeleteAsync(DataCall call)
@@ -75,7 +80,8 @@ internal static class CollectionRepairs
         var values = count is { } known ? Counted(known, "value") : "values";
         call.Confirm(
             $"This deletes the collection {Quoted(store.Name)} and its {values} for good. "
-            + await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false));
+            + await ReadModelNoteAsync(call, store.Name).ConfigureAwait(false),
+            revision: count);
         call.BeginStep("deleting", count);
         await new CollectionChanges(store).DropAsync(call.Cancellation).ConfigureAwait(false);
         return new() { Count = count, Message = $"The collection and its {values} have been deleted." };
@@ -96,7 +102,8 @@ internal static class CollectionRepairs
         call.Confirm(
             $"This removes the index '{name}' of {Quoted(store.Name)}. The values stay. Lookups in it fail"
             + $"{(index.IsUnique ? ", and its field can be repeated," : "")} until a program that defines it has built "
-            + "it again.");
+            + "it again.",
+            definition.Version);
         await new CollectionChanges(store).DropIndexAsync(name, call.Cancellation).ConfigureAwait(false);
         return new() { Message = "The index has been dropped." };
     }
@@ -134,6 +141,31 @@ internal static class CollectionRepairs
             throw Refused($"The collection {Quoted(store.Name)} {refusal}.");
         }
     }
+
+    /// <summary>Has the running application compute a value's fields, if one of them must be unique.</summary>
+    /// <returns>Empty if the value is to be indexed later.</returns>
+    public static async Task<List<IndexFields>> AskForFieldsAsync(
+        DataCall call, CollectionStore store, StoredCollection definition, Key id, ReadOnlyMemory<byte> payload)
+    {
+        if (!definition.Indexes.Any(index => index.IsUnique) || call.IsTrue(QueryNames.SkipUniqueCheck)
+            || await store.IsBelowLookupsAsync(call.Cancellation).ConfigureAwait(false))
+        {
+            return [];
+        }
+
+        // The caller has its rights on the collection, and the question is outside of that.
+        var known = await new FieldRequests(new(call.Unchecked.Store, store.Keys))
+            .AskAsync(definition, id, payload, call.Cancellation).ConfigureAwait(false);
+        return UniqueIndexBeyond(known ?? [], definition) is { } index
+            ? throw Refused(
+                $"The index '{index.Name}' of {Quoted(store.Name)} is unique, and no running application has told the "
+                + $"field of {Quoted(TextKeys.TextOf(id))}. Start one that registers the collection, and try again. To "
+                + $"risk a repeated field instead, give skv the option --{QueryNames.SkipUniqueCheck}.")
+            : known!;
+    }
+
+    public static StoredIndex? UniqueIndexBeyond(List<IndexFields> known, StoredCollection definition) =>
+        definition.Indexes.FirstOrDefault(index => index.IsUnique && !known.Exists(one => one.Index.Name == index.Name));
 
     /// <summary>Any stored value, which shows what the collection's values are like; null if it has none.</summary>
     public static ValueTask<ReadOnlyMemory<byte>?> ModelAsync(DataCall call, CollectionStore store) =>

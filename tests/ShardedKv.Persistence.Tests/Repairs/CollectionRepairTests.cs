@@ -39,7 +39,7 @@ public sealed class CollectionRepairTests(RepairedNode node)
         Assert.Contains("is not a whole number", await node.SkvAsync(3, "collection", "find", users.Name, "age", """["Rome","x"]"""), StringComparison.Ordinal);
         Assert.Contains("'mail', 'age' and 'words'",
             await node.SkvAsync(1, "collection", "find", users.Name, "nothing"), StringComparison.Ordinal);
-        await node.PostAsync(isLocal ? 200 : 409, $"values/put?collection={users.Name}&id=1&confirm=true", """{"mail":"m","town":"t"}""");
+        await node.PostAsync(isLocal ? 200 : 409, $"values/put?collection={users.Name}&id=1&confirm=true&skip-unique-check=true", """{"mail":"m","town":"t"}""");
         await node.PostAsync(200, $"values/delete?collection={users.Name}&id=7&confirm=true");
         await users.PutAsync(node.Client, "new", new("7@x", "Rome", 1));
     }
@@ -55,10 +55,10 @@ public sealed class CollectionRepairTests(RepairedNode node)
     }
 
     [Fact]
-    public async Task An_edited_value_keeps_its_unique_field_until_the_application_has_indexed_it()
+    public async Task An_unchecked_value_keeps_its_unique_field_until_the_application_has_indexed_it()
     {
         var users = await FillAsync("edited", node.Client);
-        const string put = "values/put?collection=edited&id=1";
+        const string put = "values/put?collection=edited&id=1&skip-unique-check=true";
         var revision = (long)(await node.GetAsync("values?collection=edited&is=1"))["values"]![0]!["revision"]!;
 
         Assert.Contains("not: see line 1", await node.PostAsync(400, $"{put}&confirm=true", "{\"mail\":"),
@@ -79,6 +79,39 @@ public sealed class CollectionRepairTests(RepairedNode node)
         Assert.DoesNotContain("problem", await node.TextAsync("data?name=edited"), StringComparison.Ordinal);
         await users.PutAsync(node.Client, "twin", new("1@x", "Rome", 1));
         await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "third", new("new@x", "Rome", 1)));
+    }
+
+    [Fact]
+    public async Task No_repair_lets_a_duplicate_into_a_unique_index()
+    {
+        var users = await FillAsync("unique", node.Client);
+        const string put = "values/put?collection=unique&id=1&confirm=true";
+        const string import = "collections/import?mode=overwrite&confirm=true";
+        var export = await node.TextAsync("collections/export?collection=unique");
+        Assert.Contains("no running application", await node.PostAsync(409, put, UserWith("2@x")), StringComparison.Ordinal);
+
+        using var stop = new CancellationTokenSource();
+        var application = new FieldRequests(users.In(node.Client)).AnswerAsync(users, stop.Token);
+        await Task.Delay(500);
+
+        Assert.Contains("same field as '2'", await node.PostAsync(409, put, UserWith("2@x")), StringComparison.Ordinal);
+        Assert.Contains("cannot be read as User", await node.PostAsync(409, put, """{"age":"1,5"}"""), StringComparison.Ordinal);
+        Assert.Contains("unique field: 1 ('4')", await node.PostAsync(409, import, Edited("4@x", "5@x")), StringComparison.Ordinal);
+        await node.PostAsync(200, import, Edited("4@x", "four@x"));
+        await node.PostAsync(200, put, UserWith("one@x"));
+        foreach (var mail in (string[])["one@x", "four@x"])
+        {
+            await Assert.ThrowsAsync<KvIndexException>(() => users.PutAsync(node.Client, "twin", new(mail, "Rome", 1)));
+        }
+
+        await users.PutAsync(node.Client, "heir", new("1@x", "Rome", 1));
+        Assert.DoesNotContain("problem", await node.TextAsync("data?name=unique"), StringComparison.Ordinal);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => application);
+
+        string Edited(string before, string after) => export.Replace(before, after, StringComparison.Ordinal);
+
+        static string UserWith(string mail) => $$"""{"mail":"{{mail}}","town":"Oslo","age":1}""";
     }
 
     [Fact]
@@ -120,7 +153,7 @@ public sealed class CollectionRepairTests(RepairedNode node)
 
         var edited = export.Replace("4@x", "=four@x", StringComparison.Ordinal);
         Assert.Contains("lacking for 1 value", await node.PostAsync(200,
-            "collections/import?collection=copy&confirm=true", edited), StringComparison.Ordinal);
+            "collections/import?collection=copy&confirm=true&skip-unique-check=true", edited), StringComparison.Ordinal);
 
         Assert.Equal("4", (await copy.FindAsync(node.Client, ByMail.Is("=four@x")).SingleAsync()).Key);
         Assert.Empty(await copy.FindAsync(node.Client, ByMail.Is("4@x")).ToListAsync());
@@ -171,7 +204,7 @@ public sealed class CollectionRepairTests(RepairedNode node)
         var edited = (await node.TextAsync("collections/export?collection=mistyped"))
             .Replace("""age\":1}""", """age\":\"1,5\"}""", StringComparison.Ordinal)
             .Replace("8@x", "eight@x", StringComparison.Ordinal);
-        const string import = "collections/import?mode=overwrite";
+        const string import = "collections/import?mode=overwrite&skip-unique-check=true";
         Assert.Matches("types than before: 1 \\('1'\\).*\n- age is a string", await node.PostAsync(409, import, edited));
         await node.PostAsync(200, $"{import}&confirm=true", edited);
 

@@ -32,8 +32,8 @@ internal sealed record IndexPage(IndexQuery Query, List<PlacedValue> Entries, Li
 internal sealed class IndexPages(CollectionStore store, StoredCollection definition, FieldQuery query)
 {
     public const string WaitsForUpgrade =
-        "It gets them when the cluster's upgrade is final, and a program with WithCollection or BuildIndexesAsync has "
-        + "rebuilt it. Until then, it cannot be asked for null or for the first items of a tuple, and cannot sort a "
+        "It gets them when the cluster's upgrade is final, and the application has built its indexes "
+        + "again. Until then, it cannot be asked for null or for the first items of a tuple, and cannot sort a "
         + "query if its field can be null.";
 
     public StoredCollection Definition => definition;
