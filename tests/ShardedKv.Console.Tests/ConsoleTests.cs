@@ -54,7 +54,8 @@ public sealed class ConsoleTests(BackedUpCluster console)
         await Expect(page.Row("s3")).ToContainTextAsync($"g{from}");
 
         await page.Button("Move s3").ClickAsync();
-        await Expect(page.Dialog).ToContainTextAsync("Copying its data");
+        await page.Button("Continue").ClickAsync();
+        await Expect(page.Dialog.Last).ToContainTextAsync($"It leaves g{from}, and stays in g{to}");
         await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Move" }).ClickAsync();
 
         await Expect(page.Main.GetByRole(AriaRole.Status)).ToHaveTextAsync($"Move s3 to g{to}: ✓ done");

@@ -86,7 +86,7 @@ public sealed class KeyPageTests(BackedUpCluster console)
         const string Acquire = """{"op":"acquire","lock":"job\u202e1","holder":"web\u200b3","expiresAfterMs":600000}""";
         await using var page = await console.OpenAsync("n1", width: 360);
         var token = $"{(await console.PostAsync("lock", Acquire))["token"]}";
-        await page.Link("Locks").ClickAsync();
+        await page.Page.GotoAsync($"{page.Node}console/#locks?prefix=job");
         await Expect(page.Main.Locator("tbody"))
             .ToContainTextAsync(new Regex(@"job‹U\+202E›1Holder web‹U\+200B›3.*minutesWaiting nobody"));
         Assert.Equal(360, await page.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
@@ -94,13 +94,13 @@ public sealed class KeyPageTests(BackedUpCluster console)
         await page.Button("Break…").ClickAsync();
         await page.Button("Break").ClickAsync();
         await page.SaysAsync("The lock is broken, and passes on within");
-        var listed = (await console.GetAsync("locks"))["locks"]![0]!;
+        var listed = (await console.GetAsync("locks?prefix=job"))["locks"]![0]!;
         Assert.Equal((token, true), ($"{listed["token"]}", (bool)listed["broken"]!));
 
         await page.Button("Break…").ClickAsync();
         await page.Field("At once").CheckAsync();
         await page.Button("Break").ClickAsync();
-        await page.SaysAsync("No lock is held.");
+        await page.SaysAsync("No lock with this prefix is held.");
     }
 
     [SkippableFact]

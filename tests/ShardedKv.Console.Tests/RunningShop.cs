@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace ShardedKv.Console.Tests;
 
@@ -35,9 +36,17 @@ public sealed class RunningShop : IDisposable
 
     public Uri Store => new(_http.BaseAddress!, "store/");
 
+    /// <summary>The body of the answer, whatever its status is.</summary>
+    public async Task<string> TextAsync(string target, HttpMethod? method = null)
+    {
+        using var request = new HttpRequestMessage(method ?? HttpMethod.Get, target);
+        using var answer = await _http.SendAsync(request);
+        return await answer.Content.ReadAsStringAsync();
+    }
+
     /// <summary>Repeats a request until it succeeds and its answer has a text. All of the shop's are safe to repeat.
     /// </summary>
-    public async Task UntilAsync(string line, string text = "")
+    public async Task<string> UntilAsync(string line, string text = "", string? body = null)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var (parts, last) = (line.Split(' ', 2), "");
@@ -46,11 +55,12 @@ public sealed class RunningShop : IDisposable
             try
             {
                 using var request = new HttpRequestMessage(new(parts[0]), parts[1]);
+                request.Content = body is null ? null : new ByteArrayContent(Encoding.UTF8.GetBytes(body));
                 using var answer = await _http.SendAsync(request);
                 last = await answer.Content.ReadAsStringAsync();
                 if (answer.IsSuccessStatusCode && last.Contains(text, StringComparison.Ordinal))
                 {
-                    return;
+                    return last;
                 }
             }
             catch (HttpRequestException failure)
@@ -59,7 +69,7 @@ public sealed class RunningShop : IDisposable
             }
         }
 
-        Assert.Fail($"{line} did not answer with '{text}', but: {last}");
+        throw new TimeoutException($"{line} did not answer with '{text}', but: {last}");
     }
 
     public void Dispose()

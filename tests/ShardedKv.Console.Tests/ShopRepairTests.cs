@@ -44,7 +44,7 @@ public sealed class ShopRepairTests(BackedUpCluster console)
 
         await laptop.UntilAsync("GET health", "Healthy");
         await using var other = await console.OpenAsync(laptop.Store, "#data");
-        await ImportAsync(other, folder.Sub("order-42.jsonl"), "adds 3 events and 1 snapshot to 'order-42'");
+        await ImportAsync(other, folder.Sub("order-42.jsonl"), "adds 13 events and 1 snapshot to 'order-42'");
         await laptop.UntilAsync("GET orders/42", "\"line\":\"12\"");
         await laptop.UntilAsync("GET customers/dave miller/orders", "\"42\"");
     }
@@ -145,7 +145,7 @@ public sealed class ShopRepairTests(BackedUpCluster console)
         await page.SaysAsync("does not know this persistence ID");
         await page.Button("Restore from a backup…").ClickAsync();
         await page.Button("Continue").ClickAsync();
-        await ConfirmAsync(page, "adds 3 events and 1 snapshot", "Restore");
+        await ConfirmAsync(page, "adds 13 events and 1 snapshot", "Restore");
         await page.SaysAsync("Events 11 to 13 of 13");
     }
 

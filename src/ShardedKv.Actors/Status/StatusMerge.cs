@@ -268,7 +268,13 @@ internal static class StatusMerge
 
         var rows = meta.Placements.Values.ToDictionary(p => p.Group, p => p.Replicas.Select(r => Find(reports, r, p.Group)).ToList());
         var leaders = groups.ToDictionary(group => new GroupId(group.Group), group => group.LeaderNode);
-        var copies = rows.SelectMany(group => Copies(group.Key, group.Value)).ToLookup(copy => copy.Shard, copy => copy.Copy);
+
+        // A group can still report its copy for a plan that was cancelled, whose number the next plan has too.
+        var planned = meta.Planned?.Shards.Select(one => (one.Shard.Value, one.Group.Value)).ToHashSet() ?? [];
+        var copies = rows.SelectMany(group => Copies(group.Key, group.Value))
+            .Where(one => one.Copy.Number <= meta.Configurations[^1].Number.Value
+                || planned.Contains((one.Shard, one.Copy.To)))
+            .ToLookup(copy => copy.Shard, copy => copy.Copy);
         var sizes = rows
             .SelectMany(group => SizesOf(group.Value), (group, size) => (Group: group.Key, Size: size))
             .ToLookup(row => (row.Group, row.Size.Shard), row => row.Size);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Node.Door;
 
 namespace ShardedKv.Cli.Operations;
 
@@ -39,7 +40,7 @@ internal static class DrainVerb
         .Where(node => node.IsReadOnly && drain.Nodes.Contains(new NodeName(node.Name)))
         .Select(node => $"The read-only node {node.Name} has left the cluster. {(node.Reachable ? "Stop it. " : "")}"
             + "It can join again with an empty data directory.")
-        .Concat(FewerCopies(drain, before));
+        .Concat(ChangePlan.FewerCopies(drain, before));
 
     /// <summary>A drained node holds no data, but a majority may still need it as a relay.</summary>
     /// <param name="status">Read after the drain.</param>
@@ -49,15 +50,4 @@ internal static class DrainVerb
             ? $"do not stop {string.Join(", ", drain.Nodes)} until the links that 'skv health' lists are repaired: "
                 + loss
             : null;
-
-    private static IEnumerable<string> FewerCopies(Drain drain, ClusterStatus before)
-    {
-        var staying = before.Nodes.Where(node => node is { IsReadOnly: false, IsDrained: false, IsDraining: false })
-            .Count(node => !drain.Nodes.Contains(new NodeName(node.Name)));
-        if (before.Groups.Any(group => group.Group > 0 && group.Replicas.Count(one => !one.IsLeaving) > staying))
-        {
-            yield return $"Until more nodes join, the data has only {staying} {(staying == 1 ? "copy" : "copies")}."
-                + (staying == 2 ? " The cluster stops while either node is down." : "");
-        }
-    }
 }

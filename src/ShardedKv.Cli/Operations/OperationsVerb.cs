@@ -56,6 +56,7 @@ internal static class OperationsVerb
         var state = operation.Document switch
         {
             { WaitingFor: { } what } => $"waiting for {what}",
+            { Cancelled: true } => "cancelled",
             { State: "refused", Reason: var reason } => $"refused: {reason}",
             var other => other.State ?? "?",
         };

@@ -167,6 +167,7 @@ internal static class JobVerbs
         ? "No waiting or failed reminders were found in the queues that you may read." + Environment.NewLine
         : string.Join(Environment.NewLine, all.Queues.Select(queue =>
             $"Queue {MessageText.Cell(queue.Queue)}: {queue.FailedCount} failed, "
+            + (queue.WaitingCount is { } waiting ? $"{waiting} waiting, " : "")
             + (queue.Paused == true ? "paused"
                 : queue.OverdueMs > 0 ? $"overdue by {Cells.Time(queue.OverdueMs)}" : "none overdue")
             + Environment.NewLine

@@ -16,6 +16,9 @@ internal sealed record OperationDocument(
     /// <summary>What a pending change waits for. Absent if the nodes did not report in time.</summary>
     public string? WaitingFor { get; init; }
 
+    /// <summary>True if it counts as refused because somebody has cancelled it.</summary>
+    public bool? Cancelled { get; init; }
+
     /// <summary>What a change that is done could not achieve. Only in the answer to whoever asked for it.</summary>
     public string? Warning { get; init; }
 }

@@ -18,7 +18,7 @@ internal static class OperationText
         _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
     };
 
-    private static string Listed<T>(IEnumerable<T> items) => string.Join(", ", items);
+    public static string Counted(int count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 
-    private static string Counted(int count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
+    private static string Listed<T>(IEnumerable<T> items) => string.Join(", ", items);
 }

@@ -28,6 +28,12 @@ internal sealed class ReminderQueueDocument
     [JsonRequired]
     public long FailedCount { get; set; }
 
+    [Field("The number of all its waiting reminders. Absent if they are too many to count in a second.")]
+    public long? WaitingCount { get; set; }
+
+    [Field("Pass this as `offset` to get the queue's next reminders. Absent on the last page.")]
+    public long? NextOffset { get; set; }
+
     [Field("True while the queue is paused.")]
     public bool? Paused { get; set; }
 

@@ -145,7 +145,7 @@ internal static class ClusterRoutes
         Summary = "Add groups",
         Description = "Adds replica groups, either on the given lists of nodes or on nodes that the cluster chooses. "
             + "The first node of each list is the preferred leader.",
-        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Parameters = Parameters.OfChange,
         Body = new(typeof(JoinDocument))
         {
             Examples =
@@ -168,7 +168,7 @@ internal static class ClusterRoutes
         Rule = RouteRule.Operate,
         Summary = "Remove groups",
         Description = "Removes these groups and moves their shards to the remaining groups.",
-        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Parameters = Parameters.OfChange,
         Body = new(typeof(LeaveDocument)) { Example = """{"groups":[1,2]}""" },
         Responses = () =>
         [
@@ -184,7 +184,7 @@ internal static class ClusterRoutes
         Rule = RouteRule.Operate,
         Summary = "Move a shard",
         Description = "Moves a shard to a group, where it stays until the next join or leave.",
-        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Parameters = Parameters.OfChange,
         Body = new(typeof(MoveDocument)) { Example = """{"shard":7,"group":2}""" },
         Responses = () =>
         [
@@ -200,7 +200,7 @@ internal static class ClusterRoutes
         Rule = RouteRule.Operate,
         Summary = "Drain nodes",
         Description = "Moves the replicas of these nodes to other nodes, so that these nodes can be stopped.",
-        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Parameters = Parameters.OfChange,
         Body = new(typeof(DrainDocument)) { Example = """{"nodes":["n4"]}""" },
         Responses = () =>
         [
@@ -217,7 +217,7 @@ internal static class ClusterRoutes
         Summary = "Cancel a cluster change",
         Description = "Ends a pending change, which then counts as refused. No shard moves for it, and a node that was "
             + "being drained stays in the cluster. Replicas that have moved already do not move back.",
-        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Parameters = Parameters.OfChange,
         Body = new(typeof(CancelDocument)) { Example = """{"operation":"7c9e6679f3b24f0c8a7d1e5b90a1c2d3"}""" },
         Responses = () =>
         [

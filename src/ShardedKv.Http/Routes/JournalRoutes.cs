@@ -102,6 +102,9 @@ internal static class JournalRoutes
             new(Place.Query, QueryNames.Prefix, ValueForms.Text, "Only the queues that begin with this text."),
             new(Place.Query, QueryNames.After, ValueForms.Text, "Only the queues after this one."),
             Text(QueryNames.Name, "Only the reminders whose names begin with this text, in the order of their names."),
+            new(
+                Place.Query, QueryNames.Offset, ValueForms.Int64 with { Minimum = 0, Maximum = 100_000 },
+                "Skip this many of each queue's waiting reminders, and of its failed ones."),
             Limit,
             Parameters.Timeout,
         ],

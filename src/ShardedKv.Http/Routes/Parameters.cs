@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Http.Routes;
@@ -320,6 +321,16 @@ internal static class Parameters
     {
         Example = "5s",
     };
+
+    public static ImmutableArray<Parameter> OfChange =>
+    [
+        ChangeTimeout,
+        DataParameters.Flag(QueryNames.Plan, "Change nothing, and respond with 409 and what the change would do."),
+        new(
+            Place.Query, QueryNames.Revision, ValueForms.Int64 with { Minimum = 0 },
+            "Refuse the change unless its plan still has this revision."),
+        IdempotencyKey,
+    ];
 
     public static readonly Parameter IdInPath = new(
         Place.Path, "id", ValueForms.OperationId, "The `operation` field of the response to the change.")

@@ -167,7 +167,8 @@ internal static class Responses
         ],
     };
 
-    public static readonly Response ChangeRefused = new([ProblemTypes.Refused, ProblemTypes.UploadRefused]);
+    public static readonly Response ChangeRefused =
+        new([ProblemTypes.Refused, ProblemTypes.UploadRefused, ProblemTypes.Unconfirmed]);
 
     public static readonly Response ChangeUnknown = new([ProblemTypes.NotKnownTaken, ProblemTypes.Busy])
     {

@@ -11,6 +11,13 @@ export class Problem extends Error {
     this.detail = document.detail;
     this.status = document.status ?? 0;
     this.type = document.type;
+    this.at = document.at;
+    this.revision = document.revision;
+  }
+
+  /** Nothing was changed, and the detail says what a confirmation would do. */
+  get isPlan() {
+    return this.type === 'urn:sharded-kv:problem:unconfirmed';
   }
 
   /** The store says that there is no such key. A 404 of a proxy says nothing about the key. */
@@ -80,10 +87,10 @@ export const newIdempotencyKey = () => 'console-' + Array.from(crypto.getRandomV
  * Posts JSON until the outcome is known, for at most half a minute.
  * @param {string} path @param {object} json
  * @param {AbortSignal} gone The user has cancelled. If the write may have been applied, the page says so.
- * @param {string} [key] The Idempotency-Key.
+ * @param {string} [key] The Idempotency-Key, or null if a repeat changes nothing.
  */
 export async function write(path, json, gone, key = newIdempotencyKey()) {
-  const options = { method: 'POST', headers: { 'Idempotency-Key': key }, body: JSON.stringify(json) };
+  const options = { method: 'POST', headers: key && { 'Idempotency-Key': key }, body: JSON.stringify(json) };
   const end = Date.now() + 30_000;
   for (let mayBeApplied = false; ;) {
     try {

@@ -85,7 +85,7 @@ function eventsOf(query, { journal, mayWrite, link, fetched }) {
       mayWrite && button('Erase…', () => startRepair(
         { title: 'Erase this persistence ID?', action: 'Erase', path: 'entities/erase', values: { journal, id } }))),
     repairNews(),
-    drawRemote(page, 'The events', ({ highestSequenceNr: highest, events, next }) => {
+    drawRemote(page, 'The events', ({ highestSequenceNr: highest, problem, events, next }) => {
       if (highest === undefined) {
         return h('p', null, 'The journal does not know this persistence ID.');
       }
@@ -94,6 +94,7 @@ function eventsOf(query, { journal, mayWrite, link, fetched }) {
         from > 1 && [at(1, 'Oldest'), at(from - eventRows, 'Older')],
         next && [at(next, 'Newer'), at(Math.max(next, highest - eventRows + 1), 'Newest')]);
       return [
+        problem && h('p', { key: 'held', class: 'caution' }, visibleName(problem)),
         hint(summaryOf(events, from, highest)),
         h('div', { key: 'snapshots' }, drawRemote(
           fetched('snapshots', { id, before: query.get('before') }), 'The snapshots', ({ snapshots, next: before }) =>

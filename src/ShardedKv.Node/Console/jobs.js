@@ -12,7 +12,6 @@ import { visibleLine, visibleName } from './visible.js';
 import { dateTime, span } from './words.js';
 
 const reminderRows = 20;
-const reminderRowsMax = 100;
 const refreshMs = 5000;
 /** A reminder is overdue until its receiver has replied, so a short time means nothing. */
 const overdueMsMax = 10_000;
@@ -21,12 +20,10 @@ const overdueMsMax = 10_000;
 export function showJobs(target, query) {
   const [journal, prefix, name] =
     [query.get('journal') || usualJournal(), query.get('prefix') ?? '', query.get('name') ?? ''];
-  const limit = Number(query.get('rows') ?? reminderRows);
-  const more = limit < reminderRowsMax
-    ? h('a', { href: hashOf('jobs', { ...Object.fromEntries(query), rows: reminderRowsMax }) }, 'Show more')
-    : 'Search by name for the others.';
-  const cutNote = ({ waiting, failed }) =>
-    Math.max(waiting.length, failed.length) === limit && hint(`These are the first ${limit}. `, more);
+  const offset = query.get('offset');
+  const pagesOf = ({ queue, nextOffset }) => h('p', { key: `pages ${queue}`, class: 'pages' },
+    offset && h('a', { href: hashOf('jobs', { journal, prefix, name }) }, 'First reminders'),
+    nextOffset && h('a', { href: hashOf('jobs', { journal, prefix: queue, name, offset: nextOffset }) }, 'Next reminders'));
   const section = (path, values, draw) => h('div', { key: path }, drawRemote(
     remote(path, `${query}`, () => read(path, { ...values, after: query.get(path), timeout: '3s' }), refreshMs),
     `The ${path}`,
@@ -47,8 +44,8 @@ export function showJobs(target, query) {
     ],
     mayUse('read', 'queue') && [
       h('h2', { key: 'second' }, 'Reminders'),
-      section('reminders', { prefix, name, limit }, ({ queues }) =>
-        queues.length > 0 ? queues.map(queue => [queueOf(queue), cutNote(queue)]) : hint('No reminder waits or has failed.')),
+      section('reminders', { prefix, name, offset, limit: reminderRows }, ({ queues }) =>
+        queues.length > 0 ? queues.map(queue => [queueOf(queue), pagesOf(queue)]) : hint('No reminder waits or has failed.')),
     ]);
 }
 
@@ -68,14 +65,14 @@ export const projectionsOf = projections =>
   errorColumn,
 ]));
 
-const queueOf = ({ queue, paused, overdueMs, failedCount, waiting, failed }) => h('div', { key: `queue ${queue}` },
+const queueOf = ({ queue, paused, overdueMs, failedCount, waitingCount, waiting, failed }) => h('div', { key: `queue ${queue}` },
   h('h3', null, visibleName(queue), paused && ' (paused)'),
   overdueMs > overdueMsMax
     && h('p', null, signOf('warning'), ` Its first reminder has been due for ${span(overdueMs)}.`),
   failedCount > 0 && mayUse('write', 'queue', queue)
     && actions(button('Retry all failed', () => startRepair({ path: 'reminders/retry', values: { queue } }))),
   remindersOf(queue, `Failed (${failed.length} of ${failedCount.toLocaleString('en')})`, failed),
-  remindersOf(queue, 'Next', waiting),
+  remindersOf(queue, `Waiting (${waiting.length} of ${waitingCount?.toLocaleString('en') ?? 'very many'})`, waiting),
   failed.length + waiting.length === 0 && hint('It has no such reminder.'));
 
 const remindersOf = (queue, title, rows) =>

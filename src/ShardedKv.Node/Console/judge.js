@@ -5,8 +5,6 @@ export const isServed = (status, shard) =>
   shard.state !== 'Unknown' && !shard.isFrozen
   && status.groups.some(group => group.group === shard.group && group.leaderNode);
 
-export const readOnlyIn = status => status.nodes.filter(node => !node.isDrained && node.isReadOnly);
-
 /** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */
 export const whyNoChange = status => status.groups.some(group => group.group === 0 && group.leaderNode) ? null
   : 'The meta group g0 has no leader, so groups, shards and nodes cannot be changed.';

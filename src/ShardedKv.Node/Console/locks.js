@@ -1,6 +1,6 @@
 /** The locks that are held, who waits for them, and the way to break one. */
 
-import { ask, read } from './api.js';
+import { read, write } from './api.js';
 import { fieldOf, textOf } from './bytes.js';
 import { may, prefixesWith } from './caller.js';
 import { openDialog } from './dialog.js';
@@ -99,10 +99,8 @@ function askToBreak(lock) {
     ],
     action: 'Break',
     isGrave: true,
-    act: async form => {
-      const body = JSON.stringify({ token: lock.token, now: form.elements.when.value === 'now' });
-      const headers = { 'Content-Type': 'application/json' };
-      const answer = await (await ask('locks/break', { method: 'POST', headers, body })).json();
+    act: async (form, say, gone) => {
+      const answer = await write('locks/break', { token: lock.token, now: form.elements.when.value === 'now' }, gone, null);
       news = { name, words: outcomeOf(answer) };
       readAgain('locks');
     },

@@ -107,12 +107,13 @@ function wordsOf({ kind, asked }) {
     : `Add ${counted(asked.count, 'group')} of ${counted(asked.replicas, 'copy', 'copies')}`;
 }
 
-function stateOf(status, { operation, state, kind, reason, asked, warning }) {
+function stateOf(status, { operation, state, kind, reason, asked, warning, cancelled }) {
   const waitingFor = status.operations?.find(pending => pending.id === operation)?.waitingFor;
   const wait = waitingFor && h('div', { class: 'hint reason' }, linked(`Waiting for ${waitingFor}.`));
   const draining = kind === 'drain' && state === 'pending'
     ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
-  return state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
+  return cancelled ? 'cancelled'
+    : state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
     : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`, wait]
     : state === 'pending' ? [signOf('busy'), ' under way', wait]
     : [signOf('ok'), ' done', warning && h('div', { class: 'hint reason' }, warning)];

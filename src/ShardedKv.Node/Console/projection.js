@@ -50,7 +50,7 @@ const factsOf = (journal, { status, tag, readModelPrefix, version, slices }) => 
 const repairsOf = ({ status, readModelPrefix }, repair) => actions(
   !status.paused && repair('Pause', 'pause'),
   (status.paused || status.error) && repair(status.paused ? 'Resume' : 'Try again', 'resume'),
-  status.warning && repair('Dismiss the warning', 'dismiss-warning'),
+  status.warning && repair('Dismiss the warning', 'dismiss-warning', { values: { warning: status.warning } }),
   repair('Rebuild…', 'rebuild', { title: 'Rebuild this projection?', action: 'Rebuild' }),
   status.rebuiltPercent < 100 && repair('Cancel the rebuild', 'cancel-rebuild'),
   repair('Delete…', 'delete', {

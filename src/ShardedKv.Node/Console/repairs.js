@@ -8,8 +8,6 @@ import { queryOf, redraw } from './route.js';
 import { visibleBlock } from './visible.js';
 import { size } from './words.js';
 
-const unconfirmed = 'urn:sharded-kv:problem:unconfirmed';
-
 /** What became of the last repair: its message or its problem. Null if there is nothing to tell. */
 let news = null;
 addEventListener('hashchange', () => void (news = null));
@@ -74,7 +72,7 @@ async function attempt(repair, values, body, say, form, gone) {
     news = message;
     readAllAgain();
   } catch (problem) {
-    if (problem.type === unconfirmed) {
+    if (problem.isPlan) {
       tell(null);
       if (location.hash === place) {
         const planned = { at: problem.at ?? values.at, revision: problem.revision };
@@ -129,7 +127,7 @@ const send = (path, values, body, say, gone) => new Promise((resolve, reject) =>
       dispatchEvent(new Event('denied'));
     }
 
-    reject(Object.assign(new Problem(problem), { at: problem.at, revision: problem.revision }));
+    reject(new Problem(problem));
   };
   gone?.addEventListener('abort', () => request.abort());
   request.send(body);

@@ -77,13 +77,19 @@ internal sealed class DataCall(RequestQuery query, Caller caller, KeyRights need
     public bool MayRead(DataPart part) => caller.Rights.On(part).HasFlag(KeyRights.Read);
 
     /// <summary>Ends the call with what it would do, unless the caller has confirmed that.</summary>
-    /// <param name="revision">That of the value which the plan is about. The confirmation passes it back.</param>
+    /// <param name="revision">That of what the plan is about. If the confirmation passes another one back, the call is
+    /// refused.</param>
     public void Confirm(string plan, long? revision = null)
     {
         if (!IsConfirmed)
         {
             throw new RefusalException(
                 new(ProblemTypes.Unconfirmed, plan.Trim()) { At = Point, PlannedRevision = revision });
+        }
+
+        if (revision is not null && (NumberOf(QueryNames.Revision) ?? revision) != revision)
+        {
+            throw Refused($"Nothing was changed, because the plan has changed meanwhile. It is now: {plan.Trim()}");
         }
     }
 

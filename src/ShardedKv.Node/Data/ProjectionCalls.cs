@@ -88,8 +88,13 @@ internal sealed class ProjectionCalls(
 
     public Task<RepairDocument> ResumeAsync() => DoneAsync(_control.ResumeAsync(), $"The {_name} has been resumed.");
 
-    public Task<RepairDocument> DismissWarningAsync() =>
-        DoneAsync(_control.DismissWarningAsync(), $"The {_name} has no warning now.");
+    public async Task<RepairDocument> DismissWarningAsync()
+    {
+        var warning = (await rows.StatusAsync(rows.Keys.Name, stored, journal.Keys).ConfigureAwait(false)).Warning;
+        return warning is null || (call[QueryNames.Warning] ?? warning) == warning
+            ? await DoneAsync(_control.DismissWarningAsync(), $"The {_name} has no warning now.").ConfigureAwait(false)
+            : throw Refused($"Nothing was changed, because the warning has changed meanwhile. It is now: {warning}");
+    }
 
     public async Task<RepairDocument> SkipAsync()
     {
@@ -112,7 +117,7 @@ internal sealed class ProjectionCalls(
         if (!hasReadModel && stored.Row.IsExactlyOnce)
         {
             throw Refused(
-                $"The {_name} has no ReadModelPrefix, so its keys are not known, and events would count twice.");
+                $"The {_name} names no prefix of its read model, so its keys are not known, and events would count twice.");
         }
 
         if (hasReadModel)
@@ -128,10 +133,11 @@ internal sealed class ProjectionCalls(
             + $"The {_name} will handle all events again"
             + (stored.Row.IsExactlyOnce
                 ? ". "
-                : ", and repeat its effects outside the store unless it checks IsReplay. ")
+                : ", and repeat its effects outside the store unless its code recognizes replays. ")
             + (await HasLostEventsAsync().ConfigureAwait(false)
                 ? "The journal has deleted or erased events for good, so the result may lack some of what it has now."
-                : ""));
+                : ""),
+            stored.Revision.Value);
         return await DoneAsync(_control.RebuildAsync(), $"The {_name} is rebuilt as soon as a member runs it.")
             .ConfigureAwait(false);
     }
@@ -155,7 +161,8 @@ internal sealed class ProjectionCalls(
             + (withReadModel ? $", and {ReadModel}. "
                 : stored.HasBegun ? ". Its read model stays. "
                 : ". It has never run, so the keys under its prefix stay. ")
-            + "A member that starts it afterwards begins a new one.");
+            + "A member that starts it afterwards begins a new one.",
+            stored.Revision.Value);
         call.BeginStep("deleting");
         return await DoneAsync(_control.DeleteAsync(withReadModel), $"The {_name} has been deleted.")
             .ConfigureAwait(false);

@@ -17,6 +17,8 @@ internal static class ReminderCalls
 {
     private const int ChangesAtOnce = 64;
 
+    private static readonly TimeSpan CountingMax = TimeSpan.FromSeconds(1);
+
     public static async Task<ReminderQueuesDocument> ListAsync(DataCall call)
     {
         // A caller without a grant on any queue is refused, and does not get an empty list.
@@ -92,25 +94,32 @@ internal static class ReminderCalls
 
     public static async Task<RepairDocument> RunAsync(DataCall call)
     {
+        var seen = await call.View.TransactAsync(attempt => RevisionAsync(call, attempt), call.Cancellation)
+            .ConfigureAwait(false);
         var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
         var next = detail.Waiting.FirstOrDefault()
             ?? throw Refused($"The reminder {name} has failed, and nothing of it waits. Retry it instead.");
         var when = detail.Paused ? "as soon as its queue is resumed" : "now";
-        call.Confirm(next is { Repeats: not null, Failures: 0 } && next.DueAt > DateTimeOffset.UtcNow
-            ? $"The reminder {name} will be delivered {when}, and again at {next.DueAt:u} as planned."
-            : $"The reminder {name}, which is due at {next.DueAt:u}, will be delivered {when} instead.");
+        call.Confirm(
+            next is { Repeats: not null, Failures: 0 } && next.DueAt > DateTimeOffset.UtcNow
+                ? $"The reminder {name} will be delivered {when}, and again at {next.DueAt:u} as planned."
+                : $"The reminder {name}, which is due at {next.DueAt:u}, will be delivered {when} instead.",
+            seen);
         await ChangeAsync(call, change => change.RunNowAsync(DateTime.UtcNow.Ticks)).ConfigureAwait(false);
         return new() { Count = 1, Message = $"The reminder {name} will be delivered {when}." };
     }
 
     public static async Task<RepairDocument> CancelAsync(DataCall call)
     {
+        var seen = await call.View.TransactAsync(attempt => RevisionAsync(call, attempt), call.Cancellation)
+            .ConfigureAwait(false);
         var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
         call.Confirm(
             $"This deletes the reminder {name} with its message. "
             + (detail.Waiting is [var next, ..] ? $"It is due at {next.DueAt:u}. " : "")
             + (detail.Waiting is [{ Repeats: { } repeats }, ..] ? $"It repeats: {repeats}. " : "")
-            + (detail.Failed is [] ? "" : $"It has {Counted(detail.Failed.Length, "failed occurrence")}."));
+            + (detail.Failed is [] ? "" : $"It has {Counted(detail.Failed.Length, "failed occurrence")}."),
+            seen);
         return await ChangeAsync(call, change => change.CancelAsync(searches: true)).ConfigureAwait(false)
             ? new() { Count = 1, Message = $"The reminder {name} has been deleted." }
             : throw Missing($"The reminder {name} has just been delivered or cancelled.");
@@ -138,7 +147,26 @@ internal static class ReminderCalls
     }
 
     private static Task<bool> ChangeAsync(DataCall call, Func<ReminderChange, Task<bool>> change) =>
-        call.View.TransactAsync(attempt => change(new(attempt, call.Queue(), NameIn(call))), call.Cancellation);
+        call.View.TransactAsync(
+            async attempt =>
+            {
+                var now = await RevisionAsync(call, attempt).ConfigureAwait(false);
+                return (call.NumberOf(QueryNames.Revision) ?? now) == now
+                    ? await change(new(attempt, call.Queue(), NameIn(call))).ConfigureAwait(false)
+                    : throw Refused(
+                        $"Nothing was changed, because the reminder {Quoted(NameIn(call))} has changed meanwhile. Look "
+                        + "at it again.");
+            },
+            call.Cancellation);
+
+    /// <summary>It rises when the reminder is set, is delivered or fails.</summary>
+    private static async Task<long> RevisionAsync(DataCall call, KvTransaction attempt)
+    {
+        var (keys, name) = (call.Queue(), NameIn(call));
+        var rows = await Task.WhenAll(attempt.ReadAsync(keys.Waiting(name)), attempt.ReadAsync(keys.Failed(name)))
+            .ConfigureAwait(false);
+        return rows.Max(row => row?.Revision.Value ?? 0);
+    }
 
     private static IAsyncEnumerable<(string Name, ReminderRow Row)> RowsAsync(
         DataCall call, ReminderKeys keys, KeyRange range) => call.Store.PagesAsync(
@@ -151,21 +179,28 @@ internal static class ReminderCalls
         var keys = new ReminderKeys(queue);
         var rows = new ReminderRows(call.Store, keys);
         var (_, overdue, failed, isPaused) = await rows.MeasureAsync(DateTime.UtcNow.Ticks).ConfigureAwait(false);
+        var (offset, count) = ((int)(call.NumberOf(QueryNames.Offset) ?? 0), new Scan(keys.Places.All));
+        var all = await call.View.AskAsync(count with { Content = ScanContent.Count }, CountingMax, call.Cancellation)
+            .ConfigureAwait(false);
+        var waitingPage = await FirstAsync(areFailed: false).ConfigureAwait(false);
+        var failedPage = await FirstAsync(areFailed: true).ConfigureAwait(false);
         return new ReminderQueueDocument
         {
             Queue = queue,
             OverdueMs = (long)overdue.TotalMilliseconds,
             FailedCount = failed,
             Paused = isPaused ? true : null,
-            Waiting = await FirstAsync(areFailed: false).ConfigureAwait(false),
-            Failed = await FirstAsync(areFailed: true).ConfigureAwait(false),
+            WaitingCount = (all as Scanned)?.Count,
+            NextOffset = Math.Max(waitingPage.Length, failedPage.Length) > call.Limit ? offset + call.Limit : null,
+            Waiting = [.. waitingPage.Take(call.Limit)],
+            Failed = [.. failedPage.Take(call.Limit)],
         };
 
         ValueTask<ReminderDocument[]> FirstAsync(bool areFailed) => (call[QueryNames.Name] is { } start
                 ? RowsAsync(call, keys, KeyRange.Prefix(areFailed ? keys.Failed(start) : keys.Waiting(start)))
                     .Select(one => KvReminder.Of(one.Name, one.Row))
                 : rows.ListAsync(areFailed))
-            .Take(call.Limit).Select(one => DocumentOf(one, null)).ToArrayAsync();
+            .Skip(offset).Take(call.Limit + 1).Select(one => DocumentOf(one, null)).ToArrayAsync();
     }
 
     private static ReminderDocument DocumentOf(KvReminder reminder, ReminderRow? row) => new()

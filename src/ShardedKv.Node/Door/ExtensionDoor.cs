@@ -13,6 +13,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Status;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Core.Typed;
 using ShardedKv.Http.Json;
 using ShardedKv.Node.Metrics;
@@ -36,6 +37,18 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
 
     /// <inheritdoc />
     public Task<OperationAnswer> ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait) => extension.Operator.ChangeAsync(id, operation, wait);
+
+    /// <inheritdoc />
+    public async Task<ChangePlan?> PlanAsync(RequestId id, OperationBody change)
+    {
+        var status = await StatusAsync(TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+        return await extension.ConfirmedMetaAsync(extension.Settings.Region.Deadline).ConfigureAwait(false) switch
+        {
+            MetaConfirmation.Confirmed { State: var state } =>
+                state.OperationOf(id) is null ? ChangePlan.Of(state, status, change) : null,
+            var other => throw new TimeoutException(((MetaConfirmation.NotConfirmed)other).Reason),
+        };
+    }
 
     /// <inheritdoc />
     public Task<RecordAnswer> RecordAsync(TimeSpan wait) => extension.Operator.RecordAsync(wait);

@@ -6,6 +6,7 @@ using ShardedKv.Backups;
 using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Status;
@@ -36,6 +37,10 @@ internal interface IStoreDoor : IKvStore, IClusterOperator
 
     /// <summary>This node's instruments in the text format of Prometheus.</summary>
     Task<byte[]> MetricsAsync();
+
+    /// <returns>Null if the cluster has a change with this id already, which is then past planning.</returns>
+    /// <exception cref="TimeoutException">The cluster's state is not known.</exception>
+    Task<ChangePlan?> PlanAsync(RequestId id, OperationBody change) => throw new TimeoutException(NoData);
 
     /// <summary>Exports a shard from this node's replica.</summary>
     /// <param name="cut">Null for the shard as it is now.</param>

@@ -1,7 +1,10 @@
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
@@ -10,7 +13,7 @@ namespace ShardedKv.Node.Endpoints;
 
 /// <summary><c>POST /v1/controller/join</c>, <c>leave</c>, <c>move</c>, <c>drain</c> and <c>cancel</c>:
 /// 200 once it is in force, 202 when that takes longer than the caller waits.</summary>
-internal sealed class ChangeEndpoint(IClusterOperator cluster)
+internal sealed class ChangeEndpoint(IStoreDoor cluster)
 {
     public const int BodyBytesMax = 64 * 1024;
 
@@ -49,10 +52,37 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
             return;
         }
 
+        var change = id is { } named ? exchange.Caller.Scope?.Apply(named) ?? named : new RequestId(Guid.NewGuid());
+        if (await ObstacleAsync(change, body, query).ConfigureAwait(false) is { } obstacle)
+        {
+            await exchange.ProblemAsync(obstacle).ConfigureAwait(false);
+            return;
+        }
+
         exchange.AuditedChange = OperationBodyJson.Write(body);
-        id = id is { } named ? exchange.Caller.Scope?.Apply(named) ?? named : null;
-        await AnswerAsync(exchange, id ?? new RequestId(Guid.NewGuid()), body, query.Timeout ?? WaitDefault)
-            .ConfigureAwait(false);
+        await AnswerAsync(exchange, change, body, query.Timeout ?? WaitDefault).ConfigureAwait(false);
+    }
+
+    /// <summary>A plan is the same problem as that of a repair.</summary>
+    /// <returns>Null if the caller wants the change, and has either seen no plan or the present one.</returns>
+    private async Task<Problem?> ObstacleAsync(RequestId id, OperationBody body, RequestQuery query)
+    {
+        var (asksForPlan, seen) = (query.IsTrue(QueryNames.Plan), query.NumberOf(QueryNames.Revision));
+        try
+        {
+            var plan = asksForPlan || seen is not null
+                ? await cluster.PlanAsync(asksForPlan ? new(Guid.NewGuid()) : id, body).ConfigureAwait(false)
+                : null;
+            return plan is null ? null
+                : plan.IsRefused ? ControllerProblems.Refused(plan.Text)
+                : asksForPlan ? new(ProblemTypes.Unconfirmed, plan.Text) { PlannedRevision = plan.Revision }
+                : seen == plan.Revision ? null
+                : ControllerProblems.Refused($"the plan has changed meanwhile. It is now: {plan.Text.TrimEnd('.')}");
+        }
+        catch (Exception silence) when (silence is TimeoutException or CallRefusedException)
+        {
+            return ControllerProblems.NotConfirmed(silence.Message);
+        }
     }
 
     private async Task AnswerAsync(Exchange exchange, RequestId id, OperationBody body, TimeSpan wait)

@@ -23,12 +23,12 @@ internal sealed class OperationsEndpoint(RecordReader reader, IClusterOperator c
         {
             // A cancellation shows in the operation that it has ended, and older clients do not know its kind.
             var listed = record.Operations.Where(one => one.Body is not Cancel);
-            var all = new OperationsDocument([.. listed.Select(one => DocumentOf(one, waits))]);
+            var all = new OperationsDocument([.. listed.Select(one => DocumentOf(one, record, waits))]);
             await exchange.ContentAsync(OperationJson.Write(all), "application/json").ConfigureAwait(false);
         }
         else if (record.OperationOf(new RequestId(Guid.ParseExact(id, "n"))) is { } operation)
         {
-            await exchange.ContentAsync(OperationJson.Write(DocumentOf(operation, waits)), "application/json")
+            await exchange.ContentAsync(OperationJson.Write(DocumentOf(operation, record, waits)), "application/json")
                 .ConfigureAwait(false);
         }
         else
@@ -37,9 +37,11 @@ internal sealed class OperationsEndpoint(RecordReader reader, IClusterOperator c
         }
     }
 
-    private static OperationDocument DocumentOf(Operation operation, Dictionary<string, string> waits) =>
+    private static OperationDocument DocumentOf(Operation operation, ClusterRecord record, Dictionary<string, string> waits) =>
         OperationJson.Of(operation) with
         {
             WaitingFor = operation.IsPending ? waits.GetValueOrDefault(operation.Id.ToString()) : null,
+            Cancelled = record.Operations.Any(one => one is { Body: Cancel cancel, Outcome: OperationDone }
+                && cancel.Operation == operation.Id) ? true : null,
         };
 }

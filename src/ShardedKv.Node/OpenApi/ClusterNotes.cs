@@ -76,6 +76,7 @@ internal static class ClusterNotes
             [nameof(OperationDocument.Reason)] = new(
                 "Why the change was refused. Otherwise it is present if the cluster has begun the change by itself, "
                 + "and says why: for a move by the balancer, and for the drain of a node that has left."),
+            [nameof(OperationDocument.Cancelled)] = new("True if it counts as refused because it was cancelled."),
             [nameof(OperationDocument.Warning)] = new(
                 "What a change that is done could not achieve, in words for people. Usually absent."),
             [nameof(OperationDocument.WaitingFor)] = new(
