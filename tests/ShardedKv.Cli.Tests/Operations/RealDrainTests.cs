@@ -66,6 +66,7 @@ public sealed class RealDrainTests
         Assert.Equal(
             new OperationAnswer.Refused("it was cancelled"),
             await asked.Extension.ChangeAsync(id, drain, TimeSpan.Zero));
+        Assert.Matches($"{id}  drain {drained} +cancelled", await RunAsync(door, 0, "operations --all"));
         Assert.Contains($"{dead} cannot be reached", await RunAsync(door, 3, $"drain {drained}"));
         await RunAsync(door, 0, $"drain {dead} --wait");
         await UntilAsync(cluster, "the three others have all replicas", IsWhole, asked);
