@@ -13,6 +13,8 @@ internal sealed record SegmentedLogOptions
     /// <summary>The largest allowed <see cref="SegmentBytes"/>. Recovery reads a whole segment into memory.</summary>
     public const long SegmentBytesMax = 1L << 30;
 
+    private const long FirstSegmentBytesMax = 1024 * 1024;
+
     /// <summary>
     /// The size at which a segment file is preallocated. The file is truncated to its contents when the next segment
     /// begins.
@@ -58,6 +60,11 @@ internal sealed record SegmentedLogOptions
 
     /// <summary>The size of new segments while the disk is nearly full.</summary>
     internal long SmallSegmentBytes => Math.Max(SegmentBytesMin, SegmentBytes / 16);
+
+    /// <summary>The size of a segment by its number. A new log begins with 1 MiB, so that an empty store is small, and
+    /// each further segment is four times as large, up to <see cref="SegmentBytes"/>.</summary>
+    internal long BytesOfSegment(long number) =>
+        Math.Min(SegmentBytes, FirstSegmentBytesMax << (int)(2 * Math.Min(number - 1, 5)));
 
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range. The exception names it.</exception>
     internal void Check()

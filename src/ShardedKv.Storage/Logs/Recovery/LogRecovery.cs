@@ -53,11 +53,11 @@ internal static class LogRecovery
     private static RecoveredLog Create(ILogFiles files, SegmentedLogOptions options)
     {
         var header = new SegmentHeader(Guid.NewGuid(), 1, 1, 1, 0);
-        var file = NewSegment.Create(files, header, options.SegmentBytes, static made => made.Sync());
+        var file = NewSegment.Create(files, header, options.BytesOfSegment(1), static made => made.Sync());
         NewSegment.RenameToFinal(files, 1);
         files.SyncDirectory();
         var index = new StreamIndex();
-        index.AddSegment(1, options.SegmentBytes);
+        index.AddSegment(1, options.BytesOfSegment(1));
         return new RecoveredLog(header.Log, index, file, SegmentHeader.Bytes, 1, 0, 0);
     }
 
@@ -85,6 +85,7 @@ internal static class LogRecovery
         var file = files.Open(SegmentHeader.NameOf(number), writable: true);
         try
         {
+            var capacity = Math.Clamp(file.Length, options.BytesOfSegment(number), options.SegmentBytes);
             if (last.TornBytes > 0)
             {
                 file.SetLength(last.End);
@@ -95,7 +96,7 @@ internal static class LogRecovery
                 file.Write(last.LastBatch, bytes[last.LastBatch..last.End]);
             }
 
-            var capacity = Math.Max(options.SegmentBytes, last.End);
+            capacity = Math.Max(capacity, last.End);
             try
             {
                 file.SetLength(capacity);

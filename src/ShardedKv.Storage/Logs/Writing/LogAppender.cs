@@ -79,7 +79,7 @@ internal sealed class LogAppender : IDisposable
     /// <summary>See <see cref="SegmentedLog.SaveSpace"/>.</summary>
     public bool SavesSpace { get; set; }
 
-    /// <summary>The size of the next segment, unless a write needs more.</summary>
+    /// <summary>The size of the next segment, unless the log is new or a write needs more.</summary>
     public long SegmentBytes => SavesSpace ? options.SmallSegmentBytes : options.SegmentBytes;
 
     /// <summary>
@@ -134,8 +134,8 @@ internal sealed class LogAppender : IDisposable
     public void Roll(long recordBytes = 0)
     {
         SyncDirectoryIfChanged();
-        var bytes = Math.Min(options.SegmentBytes, SegmentBytes + recordBytes);
         var next = segment + 1;
+        var bytes = Math.Min(options.SegmentBytes, Math.Min(SegmentBytes, options.BytesOfSegment(next)) + recordBytes);
         var path = files.PathOf(SegmentHeader.NameOf(next));
         var first = index.OldestLive();
         first = first == segment && index.LiveBytesOf(segment) == 0 ? next : first;
