@@ -28,6 +28,10 @@ internal static class RocksLibrary
         }
     }
 
+    private static string TooOld(string reason) =>
+        $"the library '{FileName}' that was found is too old; {reason}. Another package or the system has brought its "
+        + "own build under that name. Update it, or set ExcludeAssets=\"native\" on the reference to that package";
+
     private static string? Load()
     {
         var assembly = typeof(RocksLibrary).Assembly;
@@ -40,12 +44,12 @@ internal static class RocksLibrary
             {
                 if (!NativeLibrary.TryGetExport(library, function.Name, out _))
                 {
-                    return $"the library '{FileName}' that was found is too old; it lacks {function.Name}";
+                    return TooOld($"it lacks {function.Name}");
                 }
             }
 
             NativeLibrary.SetDllImportResolver(assembly, (name, _, _) => name == RocksNative.Name ? library : 0);
-            return null;
+            return RocksOptions.Refusal() is { } refusal ? TooOld($"it refuses an option: {refusal}") : null;
         }
         catch (Exception failure) when (failure is DllNotFoundException or BadImageFormatException)
         {

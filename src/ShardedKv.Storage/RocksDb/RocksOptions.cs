@@ -62,6 +62,9 @@ internal static unsafe class RocksOptions
     // slow to notice a change, so it is only for long runs of neighboring rows.
     private const string OfBulk = "compression_opts={auto_skip=true};";
 
+    // It only saves time, and another package may have brought an earlier library that does not know it.
+    private static readonly Lazy<string> OfBulkIfKnown = new(() => RefusalOf(OfBulk) is null ? OfBulk : "");
+
     private static readonly string Database = $"""
         max_open_files={OpenFilesMax}; max_file_opening_threads=1; skip_stats_update_on_db_open=true;
         max_background_jobs={Math.Clamp(Environment.ProcessorCount, 3, 16)};
@@ -105,10 +108,8 @@ internal static unsafe class RocksOptions
         rocksdb_block_based_options_destroy(tables);
 
         var error = nint.Zero;
-        var text = $"{Database}create_if_missing={(use == OptionsUse.NewDatabase ? "true" : "false")};"
-            + (isOneOfMany ? OneOfMany : "") + (use == OptionsUse.BulkFile ? OfBulk : "")
-            + $"block_based_table_factory={{{Tables}{(use == OptionsUse.FlushFile ? OfFlushes : OfLevels)}}};";
-        rocksdb_get_options_from_string(defaults, text.ReplaceLineEndings(" "), options, ref error);
+        var text = TextOf(use, isOneOfMany) + (use == OptionsUse.BulkFile ? OfBulkIfKnown.Value : "");
+        rocksdb_get_options_from_string(defaults, text, options, ref error);
         rocksdb_options_destroy(defaults);
         if (error != 0)
         {
@@ -143,6 +144,28 @@ internal static unsafe class RocksOptions
         }
 
         return options;
+    }
+
+    /// <summary>What the loaded library says about the options that the store needs. Null if it knows them all.</summary>
+    public static string? Refusal() =>
+        Enum.GetValues<OptionsUse>().Select(use => RefusalOf(TextOf(use, isOneOfMany: true))).OfType<string>()
+            .FirstOrDefault();
+
+    private static string TextOf(OptionsUse use, bool isOneOfMany) =>
+        ($"{Database}create_if_missing={(use == OptionsUse.NewDatabase ? "true" : "false")};"
+            + (isOneOfMany ? OneOfMany : "")
+            + $"block_based_table_factory={{{Tables}{(use == OptionsUse.FlushFile ? OfFlushes : OfLevels)}}};")
+        .ReplaceLineEndings(" ");
+
+    private static string? RefusalOf(string text)
+    {
+        var (defaults, options, error) = (rocksdb_options_create(), rocksdb_options_create(), nint.Zero);
+        rocksdb_get_options_from_string(defaults, text, options, ref error);
+        var refusal = Marshal.PtrToStringUTF8(error);
+        rocksdb_free(error);
+        rocksdb_options_destroy(options);
+        rocksdb_options_destroy(defaults);
+        return refusal;
     }
 
     [UnmanagedCallersOnly]
