@@ -115,6 +115,5 @@ export function askToDrain() {
 /** @param {string} operation Its id. @param {string} words What it does. */
 export const askToCancel = (operation, words) => confirm(
   { title: 'Cancel this operation?', action: 'Cancel the operation', dismissal: 'Let it go on' },
-  `${words}: No shard moves for it, and a node that was being drained stays in the cluster. `
-    + 'Copies that have moved already do not move back.',
+  `${words}: This ends it. No further node or group is removed, and what has moved does not move back.`,
   'cancel?', { operation });

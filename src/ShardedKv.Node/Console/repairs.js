@@ -79,6 +79,7 @@ async function attempt(repair, values, body, say, form, gone) {
         confirm(repair, { ...values, ...planned, confirm: true }, body, problem.detail, form);
       }
     } else if (!gone?.aborted) {
+      readAllAgain();
       throw problem;
     } else if (values.confirm) {
       dispatchEvent(new Event('unsure'));

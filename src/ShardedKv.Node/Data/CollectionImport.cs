@@ -26,10 +26,17 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
     private const int DeferredBytesMax = 4 << 20;
 
+    /// <summary>So many values that exchange their unique fields are put in one transaction.</summary>
+    private const int ExchangedMax = 16;
+
+    private const int ExchangedBytesMax = 128 << 10;
+
     private readonly string _mode = call[QueryNames.Mode] ?? RepairRoutes.Add;
     private readonly HashSet<ulong> _imported = [];
     private readonly List<ExportedValue> _deferred = [];
     private readonly Tally _missing = new(), _different = new(), _others = new(), _taken = new(), _mistyped = new();
+    private readonly Tally _repeated = new();
+    private readonly UniqueFields _unique = new();
     private long _values;
     private long _unindexed;
 
@@ -38,11 +45,18 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
     private string? _firstTypeChange;
 
+    /// <summary>A stored value that has the unique field of one that was left out.</summary>
+    private string? _firstOwner;
+
     private bool Replaces => _mode == RepairRoutes.Replace;
 
     private string Mistyped => _mistyped.Count == 0
         ? ""
         : $"\nThese values have members of other types than before: {_mistyped}. In the first one:{_firstTypeChange}";
+
+    private string Repeated => _repeated.Count == 0
+        ? ""
+        : $"\nThese lines are left out, because a later one has the same ID: {_repeated}.";
 
     public static async Task<RepairDocument> RunAsync(DataCall call, StagedExport export)
     {
@@ -67,10 +81,18 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         CollectionRepairs.CheckPut(store, definition, bytes: 0, known: definition.Indexes.Length);
         _model = await CollectionRepairs.ModelAsync(call, store).ConfigureAwait(false);
         call.BeginStep(writes ? "importing" : "comparing", header.Count, countsWrites: false);
-        await foreach (var values in export.RecordsAsync().Select(ValueOf)
+        await foreach (var values in export.RecordsAsync(_repeated.Add).Select(ValueOf)
             .InSteps(() => ValuesAtOnce, one => one.Value.Bytes.Length, call.Cancellation).ConfigureAwait(false))
         {
             await TakeAsync(definition, values).ConfigureAwait(false);
+        }
+
+        if (_unique.Duplicate is var (index, place, laterId))
+        {
+            var earlier = await export.RecordsAsync().ElementAtAsync((int)place).ConfigureAwait(false);
+            throw Refused(
+                $"Nothing was changed, because the values {Quoted(earlier.Value!.Id)} and {Quoted(laterId)} of the file "
+                + $"have the same field in the unique index '{index}'.");
         }
 
         if (!writes)
@@ -79,19 +101,16 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         await (Replaces ? DeleteOthersAsync() : Task.CompletedTask).ConfigureAwait(false);
-        foreach (var value in _deferred)
-        {
-            _taken.Add(await TryPutAsync(value).ConfigureAwait(false) ? null : value.Id);
-        }
+        await PutDeferredAsync().ConfigureAwait(false);
 
         var written = _missing.Count + (_mode == RepairRoutes.Add ? 0 : _different.Count) - _taken.Count;
         var done = $"Stored {Counted(written, "value")} in {Quoted(store.Name)}"
             + (Replaces ? $", and deleted {_others.Count:n0}. " : ". ");
         return _taken.Count == 0
-            ? new() { Count = written, Message = (done + Unindexed(definition) + Mistyped).TrimEnd() }
+            ? new() { Count = written, Message = (done + Unindexed(definition) + Repeated + Mistyped).TrimEnd() }
             : throw Refused(
                 $"{done}These were left out, because another value has their unique field: {_taken}. Change or delete "
-                + "those others, and run this again.");
+                + $"those others, such as {Quoted(_firstOwner!)}, and run this again.");
     }
 
     private async Task<RepairDocument> AskAsync(string source, StoredCollection definition, bool isNew)
@@ -118,7 +137,8 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
                 : $"\n- Different, and left as they are unless you choose the mode 'overwrite': {_different}.")
             + (!hasOthers ? ""
                 : Replaces ? $"\n- Only in the store, and deleted for good: {others}."
-                : $"\n- Only in the store, and left unless you choose the mode 'replace': {others}.");
+                : $"\n- Only in the store, and left unless you choose the mode 'replace': {others}.")
+            + Repeated;
         if (isNew || _missing.Count > 0 || (changes && _different.Count > 0) || (Replaces && hasOthers))
         {
             var note = await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false);
@@ -127,6 +147,32 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         return new() { Count = 0, Message = $"Nothing needs to be changed. {summary}" };
+    }
+
+    private async Task PutDeferredAsync()
+    {
+        List<(ExportedValue Value, string Owner)> refused = [];
+        foreach (var value in _deferred)
+        {
+            refused.AddRange(await TryPutAsync(value).ConfigureAwait(false) is { } owner ? [(value, owner)] : []);
+        }
+
+        // Each value of an exchange waits for another one to give up its field.
+        var exchange = refused.FindAll(one => refused.Exists(other => other.Value.Id == one.Owner));
+        if (_mode != RepairRoutes.Add && exchange.Count is > 1 and <= ExchangedMax
+            && exchange.Sum(one => one.Value.Bytes.Length) <= ExchangedBytesMax
+            && await TryPutAsync([.. exchange.Select(one => one.Value)]).ConfigureAwait(false) is null)
+        {
+            refused.RemoveAll(exchange.Contains);
+        }
+
+        refused.ForEach(one => LeaveOut(one.Value, one.Owner));
+    }
+
+    private void LeaveOut(ExportedValue value, string owner)
+    {
+        _taken.Add(value.Id);
+        _firstOwner ??= owner;
     }
 
     private string Unindexed(StoredCollection definition) => _unindexed == 0
@@ -202,16 +248,31 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             }
         }
 
-        await call.ReserveAsync(8L * _imported.Count).ConfigureAwait(false);
+        await call.ReserveAsync(8L * (_imported.Count + _unique.Count)).ConfigureAwait(false);
         var wanted = await Task.WhenAll(changed.Select(one => WithUniqueFieldsAsync(definition, one.Id, one.Value)))
             .ConfigureAwait(false);
         _unindexed += wanted.Count(value => FieldsOf(definition, value).Count < definition.Indexes.Length);
-        var areStored = writes ? await Task.WhenAll(wanted.Select(TryPutAsync)).ConfigureAwait(false) : [];
-        foreach (var (value, _) in wanted.Zip(areStored).Where(one => !one.Second))
+        if (!writes && _mode != RepairRoutes.Add && definition.Indexes.Any(index => index.IsUnique))
         {
-            var hasSpace = _deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax;
-            _deferred.AddRange(hasSpace ? [value] : []);
-            _taken.Add(hasSpace ? null : value.Id);
+            var edited = wanted.ToDictionary(value => value.Id, StringComparer.Ordinal);
+            foreach (var (number, (_, value)) in values.Index())
+            {
+                var known = FieldsOf(definition, edited.GetValueOrDefault(value.Id, value));
+                _unique.Add(_values - values.Count + number, value.Id, known);
+            }
+        }
+
+        var owners = writes ? await Task.WhenAll(wanted.Select(value => TryPutAsync(value))).ConfigureAwait(false) : [];
+        foreach (var (value, owner) in wanted.Zip(owners).Where(one => one.Second is not null))
+        {
+            if (_deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax)
+            {
+                _deferred.Add(value);
+            }
+            else
+            {
+                LeaveOut(value, owner!);
+            }
         }
 
         call.Advance(values.Count);
@@ -271,27 +332,38 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
                select new IndexFields(index, [.. fields.Select(field => Key.Of(field.Bytes)).Distinct()]),
         ];
 
-    /// <returns>False if another value has one of its unique fields.</returns>
-    private async Task<bool> TryPutAsync(ExportedValue value)
+    /// <summary>Puts all of the values, or none.</summary>
+    /// <returns>The ID of another value that has one of their unique fields; null if they were put.</returns>
+    private async Task<string?> TryPutAsync(params ExportedValue[] values)
     {
         try
         {
             await CollectionRepairs.TransactAsync(store, WriteAsync, call.Cancellation).ConfigureAwait(false);
-            return true;
+            return null;
         }
         catch (KvIndexException taken) when (taken.ConflictingId is not null)
         {
-            return false;
+            return taken.ConflictingId;
         }
 
-        // The application may have put the value since it was compared.
         async Task WriteAsync(CollectionWriter writer, StoredCollection definition, KvTransaction transaction)
         {
-            var (id, known) = (CollectionPages.IdOf(value.Id), FieldsOf(definition, value));
-            CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
-            if (await writer.ReadAsync(id).ConfigureAwait(false) is null || _mode != RepairRoutes.Add)
+            // That frees their unique fields for each other.
+            foreach (var value in values.Skip(1))
             {
-                await writer.PutAsync(definition, id, value.Bytes, known).ConfigureAwait(false);
+                await writer.DeleteAsync(CollectionPages.IdOf(value.Id)).ConfigureAwait(false);
+            }
+
+            foreach (var value in values)
+            {
+                var (id, known) = (CollectionPages.IdOf(value.Id), FieldsOf(definition, value));
+                CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
+
+                // The application may have put the value since it was compared.
+                if (await writer.ReadAsync(id).ConfigureAwait(false) is null || _mode != RepairRoutes.Add)
+                {
+                    await writer.PutAsync(definition, id, value.Bytes, known).ConfigureAwait(false);
+                }
             }
         }
     }
@@ -325,10 +397,9 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
         public long Count { get; private set; }
 
-        /// <param name="id">Null adds nothing.</param>
-        public void Add(string? id)
+        public void Add(string id)
         {
-            if (id is not null && ++Count <= NamedMax)
+            if (++Count <= NamedMax)
             {
                 _named.Add(Quoted(id));
             }

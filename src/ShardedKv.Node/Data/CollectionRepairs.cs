@@ -252,7 +252,7 @@ internal static class CollectionRepairs
             throw Refused(expected == 0
                 ? "A value with this ID exists, or has been added meanwhile. Open it to change it."
                 : $"The value has {(found is null ? "been deleted" : "changed")} since revision {expected}. Read it "
-                    + "again.");
+                    + "again. In the console, cancel and open the editor again, which keeps your edit.");
         }
     }
 

@@ -31,7 +31,8 @@ internal sealed class StagedExport(DataCall call, IAsyncEnumerator<ExportLine> s
 
     /// <summary>The records after the header. Of the values with the same ID, only the last one is among them.
     /// </summary>
-    public async IAsyncEnumerable<ExportLine> RecordsAsync()
+    /// <param name="passed">Is told the ID of each value that a later one replaces.</param>
+    public async IAsyncEnumerable<ExportLine> RecordsAsync(Action<string>? passed = null)
     {
         var number = 0L;
         _copy!.Position = 0;
@@ -44,6 +45,10 @@ internal sealed class StagedExport(DataCall call, IAsyncEnumerator<ExportLine> s
                 || _unordered.GetValueOrDefault(FingerprintOf(value.Id)) <= number)
             {
                 yield return line;
+            }
+            else
+            {
+                passed?.Invoke(value.Id);
             }
         }
     }

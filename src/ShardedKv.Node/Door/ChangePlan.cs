@@ -53,7 +53,7 @@ internal sealed record ChangePlan(string Text, bool IsRefused)
     private static string Consequences(MetaState state, ClusterStatus status, OperationBody body)
     {
         const string copying = "Shards stay available while they are copied, which uses disk and network bandwidth.";
-        var (shards, groups) = (state.LastConfiguration().Shards, state.Members().Count());
+        var (shards, groups) = (state.LastConfiguration().Shards, state.Members().Length);
         return body switch
         {
             Move move when shards.First(one => one.Shard == move.Shard).Group is var from => from == move.To
@@ -68,8 +68,7 @@ internal sealed record ChangePlan(string Text, bool IsRefused)
             Drain drain => string.Join(' ', FewerCopies(drain, status).Append(
                 "A drained node gives up its data and leaves the cluster, and can then be stopped. Until then, the drain "
                 + "can be cancelled. Afterwards the node can come back only with an empty data directory.")),
-            _ => "No shard moves for it, and a node that was being drained stays in the cluster. Copies that have "
-                + "moved already do not move back.",
+            _ => "This ends it. No further node or group is removed, and what has moved does not move back.",
         };
     }
 }

@@ -96,7 +96,16 @@ public sealed class CollectionRepairTests(RepairedNode node)
 
         Assert.Contains("same field as '2'", await node.PostAsync(409, put, UserWith("2@x")), StringComparison.Ordinal);
         Assert.Contains("cannot be read as User", await node.PostAsync(409, put, """{"age":"1,5"}"""), StringComparison.Ordinal);
-        Assert.Contains("unique field: 1 ('4')", await node.PostAsync(409, import, Edited("4@x", "5@x")), StringComparison.Ordinal);
+        await users.PutAsync(node.Client, "later", new("later@x", "Rome", 1));
+        Assert.Contains("such as 'later'", await node.PostAsync(409, import, Edited("4@x", "later@x")), StringComparison.Ordinal);
+        const string replace = "collections/import?mode=replace&confirm=true";
+        Assert.Contains("'4' and '5'", await node.PostAsync(409, replace, Edited("4@x", "5@x")), StringComparison.Ordinal);
+        Assert.NotNull(await users.GetAsync(node.Client, "later"));
+        var exchanged = Edited("6@x", "six@y").Replace("7@x", "6@x").Replace("six@y", "7@x");
+        await node.PostAsync(200, import, exchanged);
+        Assert.Equal("7", await IdsAsync(users, "index=mail&is=6%40x"));
+        var repeated = export.Replace("\"id\":\"9\"", "\"id\":\"8\"");
+        Assert.Contains("same ID: 1 ('8')", await node.PostAsync(409, "collections/import?mode=replace", repeated), StringComparison.Ordinal);
         await node.PostAsync(200, import, Edited("4@x", "four@x"));
         await node.PostAsync(200, put, UserWith("one@x"));
         foreach (var mail in (string[])["one@x", "four@x"])
