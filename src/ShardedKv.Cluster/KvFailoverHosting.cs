@@ -82,7 +82,8 @@ public static class KvFailoverHosting
         {
             throw new InvalidOperationException(
                 "WithShardedKvFailover needs the store in the same actor system. "
-                + "Call WithShardedKv or WithShardedKvClient too.");
+                + "Call WithShardedKv or WithShardedKvClient too. "
+                + "In a test, use AddShardedKvTestNode, because WithShardedKvTestStore starts no node.");
         }
     }
 }

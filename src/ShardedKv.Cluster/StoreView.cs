@@ -38,7 +38,8 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
             throw new InvalidOperationException(
                 "This actor system has no store to place entities near. Call WithShardedKv or WithShardedKvClient "
                 + "before WithShardRegionNearStore. Without Akka.Hosting, "
-                + "first call ShardedKvExtension.Get(system) or ShardedKvClientNode.Get(system)");
+                + "first call ShardedKvExtension.Get(system) or ShardedKvClientNode.Get(system). "
+                + "In a test, use AddShardedKvTestNode, because WithShardedKvTestStore starts no node");
         }
 
         var node = ShardedKvExtension.Get(system);

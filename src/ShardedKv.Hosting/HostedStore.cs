@@ -12,9 +12,9 @@ namespace ShardedKv.Hosting;
 internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCalls, IStoreInternals, IReportsReadiness
 {
     private const string NotStarted =
-        "the application's actor system has not started the store yet. Use AddShardedKv, or "
-        + "call WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
-        + "their start. Configuration that is read from an embedded store needs optional: true";
+        "the application's actor system has not started the store. Use AddShardedKv, or call WithShardedKv or "
+        + "WithShardedKvClient in AddAkka. Code that configures the actor system cannot use the store, and "
+        + "configuration that is read from an embedded store needs optional: true";
 
     private IKvStore? _store;
 
@@ -45,9 +45,10 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
     public Task<int?> GetLevelAsync(CancellationToken cancellation) =>
         Started is { } store ? IStoreInternals.Of(store).GetLevelAsync(cancellation) : Task.FromResult<int?>(null);
 
-    public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) => Started is { } store
-        ? KvReadiness.CheckAsync(store, wait, cancellation)
-        : Task.FromResult<Unready?>(new Unready(NotStarted));
+    public async Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
+        await StartedStore.WithinAsync(services, wait, cancellation).ConfigureAwait(false) is { } system
+            ? await KvReadiness.CheckAsync(StoreOf(system), wait, cancellation).ConfigureAwait(false)
+            : new Unready(NotStarted);
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         _store is { } store

@@ -66,8 +66,9 @@ public static class ShardedKvHosting
     /// </summary>
     /// <remarks>
     /// <para>
-    /// A call that is made before the store has started waits for it. In an application that is only a client, the
-    /// methods of <see cref="IClusterOperator"/> throw <see cref="InvalidOperationException"/>.
+    /// The store starts before the host's other services, or at its first call if that is earlier. The actor system
+    /// stops after them. In an application that is only a client, the methods of <see cref="IClusterOperator"/> throw
+    /// <see cref="InvalidOperationException"/>.
     /// </para>
     /// <para>
     /// If the application also calls <c>AddShardedKvClient</c>, the first of the two calls provides <c>IKvStore</c> and
@@ -76,6 +77,7 @@ public static class ShardedKvHosting
     /// </remarks>
     public static IServiceCollection AddShardedKvStore(this IServiceCollection services)
     {
+        StoreLifetime.AddTo(services);
         services.TryAddSingleton<IKvStore>(provider => new HostedStore(provider));
         services.TryAddSingleton(provider => KvStore.Of(provider.GetRequiredService<IKvStore>()));
         services.TryAddSingleton<IClusterOperator>(provider => new HostedOperator(provider));
@@ -155,14 +157,13 @@ public static class ShardedKvHosting
 
         RefuseSecondCall(builder, nameof(WithShardedKv));
         var decided = new DecidedSettings();
-        return builder
+        return StoreSetup.AddTo(builder, new StoreStart(options.Bootstrap, decided).Run)
             .AddHocon(OptionsConfig.Of(options), HoconAddMode.Prepend)
             .AddHocon($"{StopTimeout} = {ShardedKvExtension.DefaultConfig().GetString(StopTimeout)}", HoconAddMode.Append)
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
             .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)
-            .WithActors(new StoreStart(options.Bootstrap, decided).Run)
             .WithHealthCheck("sharded-kv", new ReadinessCheck(), tags: ["sharded-kv", "ready"])
             .WithHealthCheck("sharded-kv-live", new LivenessCheck(), tags: ["sharded-kv", "live", "liveness"]);
     }
@@ -200,15 +201,12 @@ public static class ShardedKvHosting
         }
 
         RefuseSecondCall(builder, nameof(WithShardedKvClient));
-        return builder
+        var decided = new DecidedSettings();
+        return StoreSetup.AddTo(builder, new StoreStart(bootstrap, decided).RunClient)
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
             .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
-            .WithActors((system, registry) => registry.Register<ShardedKvRegion>(ShardedKvClientNode.Get(system, new ShardedKvClientOptions
-            {
-                Nodes = bootstrap is KvBootstrap.OfNodes nodes ? nodes.Named : [],
-                Search = (bootstrap as KvBootstrap.OfSearch)?.Begin(system, isClient: true),
-            }).Region))
+            .AddSetup(decided)
             .WithHealthCheck("sharded-kv", new ReadinessCheck(), tags: ["sharded-kv", "ready"]);
     }
 
@@ -225,10 +223,10 @@ public static class ShardedKvHosting
                 + $"{nameof(WithShardedKv)} or {nameof(WithShardedKvClient)}.");
         }
 
-        return builder
+        return StoreSetup
+            .AddTo(builder, system => ActorRegistry.For(system).Register<ShardedKvRegion>(createRegion(system)))
             .AddSetup(new GivenStore(store))
-            .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
-            .WithActors((system, registry) => registry.Register<ShardedKvRegion>(createRegion(system)));
+            .AddHocon(SerializerBindings.Settings, HoconAddMode.Append);
     }
 
     private static bool HasGivenStore(AkkaConfigurationBuilder builder) => builder.Setups.OfType<GivenStore>().Any();

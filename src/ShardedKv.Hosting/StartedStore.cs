@@ -5,7 +5,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Hosting;
 
-/// <summary>For services that are made before the actor system starts: waits until the store is in it.</summary>
+/// <summary>For callers that come before the host has started, such as those that seed data: starts the store, and
+/// waits until it is in the actor system.</summary>
 internal static class StartedStore
 {
     /// <returns>Null: it has not started within that time.</returns>
@@ -19,7 +20,8 @@ internal static class StartedStore
             using var timer = BlockingCall.CancelAfter(patience, wait);
             try
             {
-                var region = registry.GetAsync<ShardedKvRegion>(patience.Token);
+                // On another thread, because the caller may be part of creating the actor system.
+                var region = Task.Run(() => StartAsync(patience.Token), CancellationToken.None);
                 var started = BlockingCall.Current?.Update(() => region) ?? region;
                 await started.WaitAsync(patience.Token).ConfigureAwait(false);
             }
@@ -30,5 +32,11 @@ internal static class StartedStore
         }
 
         return services.GetRequiredService<ActorSystem>();
+
+        Task<IActorRef> StartAsync(CancellationToken patience)
+        {
+            StoreSetup.Start(services.GetRequiredService<ActorSystem>());
+            return registry.GetAsync<ShardedKvRegion>(patience);
+        }
     }
 }

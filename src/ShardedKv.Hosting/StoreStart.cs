@@ -9,12 +9,35 @@ using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Hosting;
 
-/// <summary>Starts the node once its actor system is there.</summary>
+/// <summary>Starts the node or the client node once its actor system is there.</summary>
 /// <param name="decided">Part of the system's setup.</param>
 internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided)
 {
-    public void Run(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
+    public void RunClient(ActorSystem system)
     {
+        if (IsInTest(system))
+        {
+            Run(system);
+            return;
+        }
+
+        var client = ShardedKvClientNode.Get(system, new ShardedKvClientOptions
+        {
+            Nodes = bootstrap is KvBootstrap.OfNodes nodes ? nodes.Named : [],
+            Search = (bootstrap as KvBootstrap.OfSearch)?.Begin(system, isClient: true),
+        });
+        ActorRegistry.For(system).Register<ShardedKvRegion>(client.Region);
+    }
+
+    public void Run(ActorSystem system)
+    {
+        var (registry, services) = (ActorRegistry.For(system), DependencyResolver.For(system).Resolver);
+        if (IsInTest(system) && system.Settings.HasCluster)
+        {
+            var cluster = Akka.Cluster.Cluster.Get(system);
+            cluster.Join(cluster.SelfAddress);
+        }
+
         var settings = system.Settings.Config;
         var host = services.GetService<IHostEnvironment>();
         var application = host?.ApplicationName is { Length: > 0 } name ? name : system.Name;
@@ -24,7 +47,8 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
             Owner = $"{application}/{settings.GetString(NodePlan.NamePath, "")}",
             ContentRoot = Path.GetFullPath(root),
         };
-        var plan = NodePlan.Of(settings, bootstrap, Around(system, places, application));
+        var plan = NodePlan.Of(
+            settings, IsInTest(system) ? KvBootstrap.Alone : bootstrap, Around(system, places, application));
         decided.Config = PathSettings.InContentRoot(settings, places)
             .Aggregate(OptionsConfig.Of(plan), (config, moved) => config.WithText(moved.Setting, moved.Path));
         decided.Formation = plan.Search?.Begin(system, isClient: false);
@@ -46,6 +70,8 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         // The host stops its web server and other services first. Meanwhile a rollout must not count on this node.
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(node.AnnounceStop);
     }
+
+    private static bool IsInTest(ActorSystem system) => system.Settings.Setup.Get<TestNode>().HasValue;
 
     private static Surroundings Around(ActorSystem system, DataPlaces places, string application)
     {

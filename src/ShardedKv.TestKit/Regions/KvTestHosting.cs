@@ -14,7 +14,7 @@ public static class KvTestHosting
     /// <remarks>
     /// Call it before the application's own registrations. Their calls of <c>WithShardedKv</c> or
     /// <c>WithShardedKvClient</c> then do nothing, and <c>AddShardedKvStore</c> injects this store. Failover, leases
-    /// and <c>WithShardRegionNearStore</c> need real nodes, which <see cref="KvTestCluster"/> has.
+    /// and <c>WithShardRegionNearStore</c> need a real node: see <see cref="KvTestServices.AddShardedKvTestNode"/>.
     /// </remarks>
     /// <param name="store">
     /// A store that the test keeps, to read from it, to inject failures, or to set its clock. Null creates one.
