@@ -15,7 +15,7 @@ internal static class ThreeInstances
     public static async Task<int> RunAsync(string[] arguments)
     {
         var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
-        if (listeners.FirstOrDefault(used => used.Port is (>= 5001 and <= 5003) or (>= 9081 and <= 9083)) is { } taken)
+        if (listeners.FirstOrDefault(used => used.Port is (>= 5081 and <= 5083) or (>= 9081 and <= 9083)) is { } taken)
         {
             Console.WriteLine($"The port {taken.Port} is in use. Is the application running already?");
             return 1;
@@ -53,7 +53,7 @@ internal static class ThreeInstances
             using (var instance = Process.Start(start)!)
             using (kill.Register(instance.Kill))
             {
-                Console.WriteLine($"Instance {number} is process {instance.Id}, at http://127.0.0.1:500{number}");
+                Console.WriteLine($"Instance {number} is process {instance.Id}, at http://127.0.0.1:508{number}");
                 while (await instance.StandardOutput.ReadLineAsync() is { } line)
                 {
                     hasEverStarted |= line.Contains("Application started");
@@ -84,12 +84,12 @@ internal static class ThreeInstances
     private static string[] SettingsOf(int number) =>
     [
         "--Environment=Development",
-        $"--Urls=http://127.0.0.1:500{number}",
+        $"--Urls=http://127.0.0.1:508{number}",
         $"--Remote:Port=908{number}",
         .. Numbers.Select(seed => $"--Cluster:SeedNodes:{seed}=akka.tcp://app@127.0.0.1:908{seed}"),
         $"--Store:NodeName=n{number}",
         $"--Store:DataDirectory=~/.sharded-kv/Starter.Web-App-PROJECT-ID/three/n{number}",
         $"--Store:Bootstrap:Total={Numbers.Length}",
-        $"--Store:Settings:node.http-address=http://127.0.0.1:500{number}/store",
+        $"--Store:Settings:node.http-address=http://127.0.0.1:508{number}/store",
     ];
 }

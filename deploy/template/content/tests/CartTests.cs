@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Hosting;
 using ShardedKv.TestKit;
-using Starter.Web_App.Carts;
+using HostingTestKit = Akka.Hosting.TestKit.TestKit;
 
-namespace Starter.Web_App.Tests;
+namespace Starter.Web_App.Carts.Tests;
 
 /// <summary>Each test has its own actor system, and its own empty store in memory.</summary>
-public sealed class CartTests : Akka.Hosting.TestKit.TestKit
+public sealed class CartTests : HostingTestKit
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
