@@ -15,6 +15,7 @@ public sealed class KvEntityOptions
     public string? Role { get; set; }
 
     /// <summary>True to restart entities as soon as their shard has moved, instead of at their next message.</summary>
+    /// <remarks>With <c>WithShardedKvPersistence</c>, the store remembers them, so they are in its backups.</remarks>
     public bool? RememberEntities { get; set; }
 
     /// <summary>Stops an entity that has received no message for this long. Zero turns passivation off.</summary>

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
+using ShardedKv.Actors.Stores;
 
 namespace ShardedKv.Cluster;
 
@@ -18,6 +20,19 @@ internal static class RegionStart
 
     private static readonly TimeSpan JournalAnswerMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan JournalPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The application's settings for sharding. If its journal is the store, that remembers the entities too.
+    /// Akka.NET's default is a folder in the working directory, which no backup has.</summary>
+    public static ClusterShardingSettings SettingsOf(ActorSystem system)
+    {
+        var all = system.Settings.Config;
+        var sharding = all.GetConfig("akka.cluster.sharding");
+        return UnsafeCalls.IsOurJournal(all, sharding.GetString("journal-plugin-id", ""))
+            ? ClusterShardingSettings.Create(
+                ConfigurationFactory.ParseString("remember-entities-store = eventsourced").WithFallback(sharding),
+                all.GetConfig(sharding.GetString("coordinator-singleton")))
+            : ClusterShardingSettings.Create(system);
+    }
 
     /// <summary>Starts the replicator in which shard coordinators keep their state, without starting a region.
     /// </summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Status;
@@ -39,6 +40,14 @@ internal sealed class UnsafeCalls(ExtendedActorSystem system)
         _findings = findings;
     }
 
+    /// <param name="plugin">The path of a journal's settings. It is empty for the default journal.</param>
+    public static bool IsOurJournal(Config config, string? plugin)
+    {
+        plugin = plugin is "" ? config.GetString("akka.persistence.journal.plugin", "") : plugin;
+        return plugin is { Length: > 0 }
+            && config.GetString($"{plugin}.class", "").StartsWith("ShardedKv.", StringComparison.Ordinal);
+    }
+
     private static IEnumerable<HealthFinding> Warn(
         string code, IEnumerable<string> names, string text, string remedy) =>
         string.Join(", ", names.Order(StringComparer.Ordinal)) is { Length: > 0 } named
@@ -56,7 +65,8 @@ internal sealed class UnsafeCalls(ExtendedActorSystem system)
 
     private IEnumerable<HealthFinding> RememberedTooEarly() => Warn(
         "remembered-entities",
-        _regions.Where(region => !_mappings.ContainsKey(region.TypeName) && IsOurJournal(region.RemembersIn))
+        _regions.Where(region => !_mappings.ContainsKey(region.TypeName))
+            .Where(region => IsOurJournal(system.Settings.Config, region.RemembersIn))
             .Select(region => region.TypeName),
         "these shard regions remember their entities in the store but do not wait for it, so a member that joins the "
             + "store late can lose their messages",
@@ -73,12 +83,4 @@ internal sealed class UnsafeCalls(ExtendedActorSystem system)
         && (_mappings.GetValueOrDefault(typeName) is { } own
             ? samples is null || own.Differs(samples)
             : samples is not null);
-
-    private bool IsOurJournal(string? plugin)
-    {
-        var config = system.Settings.Config;
-        plugin = plugin is "" ? config.GetString("akka.persistence.journal.plugin", "") : plugin;
-        return plugin is { Length: > 0 }
-            && config.GetString($"{plugin}.class", "").StartsWith("ShardedKv.", StringComparison.Ordinal);
-    }
 }
