@@ -22,19 +22,24 @@ internal static class SerializerBindings
     /// </summary>
     public static Config Settings => $"akka.actor {{ {ShardedKvExtension.DefaultConfig().GetConfig("akka.actor").Root} }}";
 
+    public static bool MayBeBound(Type type) =>
+        _types.Any(bound => type.IsAssignableTo(bound) || type.IsAssignableFrom(bound));
+
     public static void Complete(ExtendedActorSystem system)
     {
         var serialization = system.Serialization;
-        if (serialization.FindSerializerForType(typeof(PeerWire)) is ShardedKvSerializer)
+        if (serialization.FindSerializerForType(typeof(PeerWire)) is not ShardedKvSerializer)
         {
-            return;
+            var serializer = new ShardedKvSerializer(system);
+            serialization.AddSerializer("sharded-kv", serializer);
+            foreach (var type in _types)
+            {
+                serialization.AddSerializationMap(type, serializer);
+            }
         }
 
-        var serializer = new ShardedKvSerializer(system);
-        serialization.AddSerializer("sharded-kv", serializer);
-        foreach (var type in _types)
-        {
-            serialization.AddSerializationMap(type, serializer);
-        }
+        LocalMessages.Exempt(
+            system, typeof(PeerWire).Assembly, typeof(ReplicaEvent).Assembly, typeof(KvRequest).Assembly,
+            typeof(Raft.Entry).Assembly, typeof(Storage.Directories.DataDirectory).Assembly);
     }
 }

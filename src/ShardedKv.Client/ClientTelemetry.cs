@@ -23,6 +23,15 @@ internal static class ClientTelemetry
     public static Task<KvAnswer> ObserveAsync(KvRequest request, Func<Task<KvAnswer>> send) =>
         Source.HasListeners() || Durations.Enabled ? RecordAsync(request.Type.Name, send) : send();
 
+    /// <summary>Names a node in the request's span. After retries, it is the last one that was asked.</summary>
+    public static void Asking(Uri node)
+    {
+        if (Source.HasListeners() && Activity.Current is { IsStopped: false } span && span.Source == Source)
+        {
+            span.SetTag("server.address", node.IdnHost).SetTag("server.port", node.Port);
+        }
+    }
+
     private static async Task<KvAnswer> RecordAsync(string operation, Func<Task<KvAnswer>> send)
     {
         var tags = new TagList { { "db.system.name", "shardedkv" }, { "db.operation.name", operation } };

@@ -1,7 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Stores;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Cluster.Allocation;
 
 namespace ShardedKv.Cluster;
@@ -54,7 +56,7 @@ public static class KvSharding
         ArgumentNullException.ThrowIfNull(entityProps);
         options ??= new KvEntityOptions();
         var (store, sharding) = Begin(system, typeName, messages);
-        var settings = options.Complete(ClusterShardingSettings.Create(system));
+        var settings = options.Complete(RegionStart.SettingsOf(system));
         var stores = StoreComparison.Get(system);
         var hosts = settings.Role is not { Length: > 0 } role
             || Akka.Cluster.Cluster.Get(system).SelfRoles.Contains(role);
@@ -81,7 +83,11 @@ public static class KvSharding
             extractor.Mapping = stores.Calls.Add(typeName, extractor.ShardOf);
             return sharding.StartAsync(
                 typeName,
-                entityProps,
+                id =>
+                {
+                    EntityStarts.Starting(id);
+                    return entityProps(id);
+                },
                 settings,
                 extractor,
                 new NearStoreAllocation(
@@ -115,6 +121,7 @@ public static class KvSharding
         ArgumentNullException.ThrowIfNull(system);
         ArgumentException.ThrowIfNullOrWhiteSpace(typeName);
         ArgumentNullException.ThrowIfNull(messages);
+        LocalMessages.Exempt((ExtendedActorSystem)system, typeof(KvSharding).Assembly);
         return system.Settings.HasCluster
             ? (StoreView.Of(system), ClusterSharding.Get(system))
             : throw new InvalidOperationException(
@@ -141,7 +148,8 @@ public static class KvSharding
         try
         {
             return ((ExtendedActorSystem)system).SystemActorOf(
-                Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize)),
+                Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize))
+                    .WithMailbox(TracingMailbox.Id),
                 $"sharded-kv-entities-{Uri.EscapeDataString(name)}");
         }
         catch (InvalidActorNameException taken)

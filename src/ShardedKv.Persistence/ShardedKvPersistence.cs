@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
+using ShardedKv.Actors.Serialization;
 using ShardedKv.Core.Keys;
 using ShardedKv.Persistence.Access;
 
@@ -26,6 +27,7 @@ public sealed class ShardedKvPersistence : IExtension
     {
         _system = system;
         system.Settings.InjectTopLevelFallback(Defaults);
+        LocalMessages.Exempt(system, typeof(ShardedKvPersistence).Assembly);
         Default = JournalAt(JournalSettings.DefaultPath);
         JobWatch.Of(system);
     }

@@ -76,7 +76,8 @@ public sealed class ClientServicesTests
         await client.PutAsync("secret", "text");
         await Assert.ThrowsAsync<KvRejectedException>(() => client.IncrementAsync("secret"));
 
-        Assert.Equal(["Unset shardedkv put", "Error shardedkv increment Rejected"], spans);
+        var server = $"127.0.0.1 {node.Address.Port}";
+        Assert.Equal([$"Unset shardedkv put {server}", $"Error shardedkv increment {server} Rejected"], spans);
         Assert.Equal(["shardedkv put", "shardedkv increment Rejected"], durations);
 
         static string Text(IEnumerable<KeyValuePair<string, object?>> tags) =>

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
@@ -12,14 +13,14 @@ namespace ShardedKv.Actors.Regions;
 internal static class RequestSpan
 {
     public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
-        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Source)) } : client;
+        Spans.AreWanted ? client with { Span = Begin(request, parent, client.Source) } : client;
 
     /// <summary>Records the span of a read that bypassed the router. Such a read takes microseconds, so its span is
     /// created only after it has succeeded.</summary>
     public static void OfDirectRead(
         KvRequest request, RequestDoor door, string? parent, KvReply reply, ShardAssignment? place)
     {
-        if (Spans.Begin(request.Type.Name, parent, KindOf(door)) is { } span)
+        if (Begin(request, parent, door) is { } span)
         {
             span.SetTag("shardedkv.outcome", RequestWords.OutcomeOf(reply))
                 .SetTag("shardedkv.shard", place?.Shard.Value)
@@ -46,12 +47,13 @@ internal static class RequestSpan
 
         if (RequestWords.IsFailure(outcome))
         {
-            span.SetStatus(ActivityStatusCode.Error, outcome);
+            span.SetTag("error.type", outcome).SetStatus(ActivityStatusCode.Error, outcome);
         }
 
         span.End();
     }
 
-    private static ActivityKind KindOf(RequestDoor door) =>
-        door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server;
+    private static Activity? Begin(KvRequest request, string? parent, RequestDoor door) =>
+        Spans.Begin(request.Type.Name, parent, door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Client)
+            ?.SetTag("db.system.name", CallSpans.SystemName).SetTag("db.operation.name", request.Type.Name);
 }

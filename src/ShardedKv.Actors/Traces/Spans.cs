@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Traces;
 
@@ -7,20 +8,16 @@ namespace ShardedKv.Actors.Traces;
 /// <remarks>Keys and values are in none of them.</remarks>
 internal static class Spans
 {
-    public const string Source = "ShardedKv";
+    public static bool AreWanted => CallSpans.Source.HasListeners();
 
-    private static readonly ActivitySource _source = new(Source);
+    /// <inheritdoc cref="CallSpans.Current"/>
+    public static string? Current => CallSpans.Current;
 
-    public static bool AreWanted => _source.HasListeners();
-
-    /// <summary>The span that this code runs in, to go on with elsewhere; null: nobody follows it.</summary>
-    public static string? Current => AreWanted && Activity.Current is { Recorded: true } span ? span.Id : null;
-
-    /// <param name="parent">As W3C's traceparent; null: there is none, and the listener decides whether to follow.</param>
+    /// <param name="parent">As W3C's traceparent. Work outside a trace has no span, such as the store's own.</param>
     /// <returns>Null: nobody follows. Whoever begins a span ends it, on any thread.</returns>
     public static Activity? Begin(string name, string? parent, ActivityKind kind = ActivityKind.Internal)
     {
-        if (!AreWanted)
+        if (!AreWanted || !ActivityContext.TryParse(parent, null, isRemote: true, out var context))
         {
             return null;
         }
@@ -28,9 +25,7 @@ internal static class Spans
         // A thread that carries requests has no span of its own, and whatever is current there belongs to another one.
         var current = Activity.Current;
         Activity.Current = null;
-        var span = ActivityContext.TryParse(parent, null, isRemote: true, out var context)
-            ? _source.StartActivity(name, kind, context)
-            : _source.StartActivity(name, kind);
+        var span = CallSpans.Source.StartActivity(name, kind, context);
         Activity.Current = current;
         return span;
     }

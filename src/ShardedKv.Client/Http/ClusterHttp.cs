@@ -161,6 +161,7 @@ internal sealed class ClusterHttp : IDisposable
 
                 var mayLeave = !attempt.IsLast && request is { TakesTimeout: true, IsPolled: false };
                 var sent = mayLeave ? next with { Alternatives = attempt.Unasked } : next;
+                ClientTelemetry.Asking(attempt.Node);
                 var answer = await _shortcuts.SendAsync(attempt.Node, sent, attempt.Left, cancellation)
                     .ConfigureAwait(false);
                 next = request;

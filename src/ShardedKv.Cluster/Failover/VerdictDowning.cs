@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Configuration;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Failover;
+using ShardedKv.Actors.Serialization;
 
 namespace ShardedKv.Cluster.Failover;
 
@@ -18,6 +19,7 @@ internal sealed class VerdictDowning : IDowningProvider
         // Akka.Cluster may start before the store does.
         AkkaVersions.Require();
         _cluster = cluster;
+        LocalMessages.Exempt((ExtendedActorSystem)system, typeof(VerdictDowning).Assembly);
         if (!system.Settings.Config.GetBoolean(Switch))
         {
             throw new ConfigurationException(

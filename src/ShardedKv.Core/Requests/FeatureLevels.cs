@@ -209,6 +209,9 @@ internal static class FeatureLevels
     /// No entry needs it: the last release would pass over the rows that say so.</summary>
     internal const int ReadModels = Lookups;
 
+    /// <summary>Events and reminders name the trace that has caused them.</summary>
+    internal const int Traces = Lookups;
+
     /// <summary>The highest level of the last release, and the lowest at which a cluster serves. The levels up to it
     /// matter only for what a stored entry means.</summary>
     internal const int Oldest = BulkRestores;

@@ -38,7 +38,7 @@ export function linked(sentence) {
     : word);
 }
 
-const pages = { projection: 'Jobs', reminders: 'Jobs', index: 'Data', backups: 'Backups' };
+const pages = { projection: 'Jobs', reminders: 'Jobs', index: 'Data', repair: 'Data', backups: 'Backups' };
 
 /** A finding of health, with a link to the page that has its remedy. */
 export function findingLine({ code, text }) {

@@ -9,6 +9,7 @@ using ShardedKv.Node.Security.Authorization;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Index;
 using ShardedKv.Persistence.Reminders;
+using ShardedKv.Persistence.Repairs;
 
 namespace ShardedKv.Node.Data;
 
@@ -86,6 +87,11 @@ internal sealed class DataOverview(DataCall call, DataSizes sizes)
             item.Events = index.LastOffset - index.Jumps.Sum(jump => jump.To - jump.From);
             item.Projections = await ProjectionCalls.FirstAsync(journal, null, JournalRoutes.RowsMax)
                 .ConfigureAwait(false);
+            var held = await OpenRepairs.HeldAsync(_store, journal.Keys).ToListAsync().ConfigureAwait(false);
+            item.Problem = held is []
+                ? null
+                : $"These entities cannot recover until their repair has ended: {QuotedText.Listed(held)}. Unless it is "
+                    + "still running, repeat it.";
         }
 
         return item;

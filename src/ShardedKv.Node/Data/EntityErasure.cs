@@ -65,8 +65,9 @@ internal sealed record EntityErasure(DataCall Call, JournalKeys Keys, EntityHold
     public async Task<EntityHold> HoldAsync(bool forGood)
     {
         var mustBeUnchanged = !forGood || Seen.Head is null || Call.NumberOf(QueryNames.Revision) is not null;
-        return await Seen.TakeAsync(Call.Store, new EntityWriter(Call.Store, Keys.Partitions.Length), mustBeUnchanged)
-            .ConfigureAwait(false) ?? throw Changed();
+        var writer = new EntityWriter(Call.Store, Keys.Partitions.Length);
+        return await Seen.TakeAsync(Call.Store, Keys.Index, writer, mustBeUnchanged).ConfigureAwait(false)
+            ?? throw Changed();
     }
 
     public Task EraseAsync(EntityHold hold, bool keepsHold)

@@ -66,10 +66,16 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
         await check.ReadAsync(export).ConfigureAwait(false);
         if (!target.Seen.IsHeld && check._events + check._snapshots == 0 && check._head == header.HighestSequenceNr)
         {
-            return new() { Count = 0, Message = $"Nothing was changed, because {target.Named} is like that already." };
+            var why = check._lastDeleted == 0
+                ? $"{target.Named} is like that already."
+                : $"the file adds nothing to {target.Named}. Its deleted events, up to number {check._lastDeleted}, were "
+                    + "not compared. To store an edit of those, choose the mode 'replace'.";
+            return new() { Count = 0, Message = $"Nothing was changed, because {why}" };
         }
 
-        call.Confirm(await check.PlanAsync(export, isNewJournal: journal is null).ConfigureAwait(false), target.Revision);
+        var edits = Replaces(call) ? await EntityEdits.DescribeAsync(target, export).ConfigureAwait(false) : "";
+        var plan = await check.PlanAsync(export, isNewJournal: journal is null).ConfigureAwait(false);
+        call.Confirm(plan + edits, target.Revision);
         await (journal is null ? JournalLayout.PrepareAsync(call.Store, keys, header.IsSeparate) : Task.CompletedTask)
             .ConfigureAwait(false);
         var hold = await target.HoldAsync(forGood: Replaces(call)).ConfigureAwait(false);
@@ -79,7 +85,7 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
             ? target.EraseAsync(hold, keepsHold: hold.IsHeld)
             : RepairNews.AnnounceAsync(call.Store, keys.Index, [hold])).ConfigureAwait(false);
         return await new EntityImport(target, header, hold, await ErasedAsync().ConfigureAwait(false))
-            .ImportAsync(export).ConfigureAwait(false);
+            .ImportAsync(export, edits).ConfigureAwait(false);
 
         Task<ErasedEvents?> ErasedAsync() => ErasedEvents.FindAsync(call.Store, keys, keys.Of(header.PersistenceId));
     }
@@ -118,7 +124,8 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
                     + (_store.Level.HasLives ? "" : " Rebuild those that have handled them before, or they count twice."));
     }
 
-    private async Task<RepairDocument> ImportAsync(StagedExport export)
+    /// <param name="edits">For the message, because a script sees no plan.</param>
+    private async Task<RepairDocument> ImportAsync(StagedExport export, string edits)
     {
         try
         {
@@ -128,7 +135,7 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
             && !Replaces(_call))
         {
             // The actor has saved a snapshot or deleted events since the first pass.
-            await StoreAsync(hold.End(_store, _head ?? 0, _head ?? 0)).ConfigureAwait(false);
+            await EndHoldAsync(_head ?? 0).ConfigureAwait(false);
             throw;
         }
 
@@ -136,7 +143,7 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
         await new EventDeletion(_store, _entity, hold!.Fence, JournalSettings.UsualInlineBytesMax, keeps: true)
             .RunAsync(_lastDeleted).ConfigureAwait(false);
         var mayDiffer = erased is not null
-            && await erased.WarnIfDifferentAsync(_store, target.Keys.Index, header.HighestSequenceNr).ConfigureAwait(false)
+            && await erased.WarnIfDifferentAsync(_store, header.HighestSequenceNr).ConfigureAwait(false)
             && await ProjectionRows.NamesAsync(_store, target.Keys.Name).AnyAsync().ConfigureAwait(false);
 
         // The actor must go on after its deleted events, so the highest number is stored even without them. Without
@@ -144,15 +151,22 @@ internal sealed class EntityImport(EntityErasure target, EntityHeader header, En
         var last = !hold.IsHeld && Replaces(_call) && hold.Head?.Highest >= header.HighestSequenceNr
             ? hold.Head.Value.Highest + 1
             : header.HighestSequenceNr;
-        await StoreAsync(hold.End(_store, last, _head ?? 0)).ConfigureAwait(false);
+        await EndHoldAsync(last).ConfigureAwait(false);
         var isIndexed = _events == 0 || await TryIndexAsync().ConfigureAwait(false);
         return new()
         {
             Count = _events,
             Message = $"Added {Amount} to {target.Named}."
                 + (isIndexed ? "" : " They get their offsets once an application uses the journal.")
-                + (mayDiffer ? " The events may differ from the erased ones, so rebuild the projections that warn." : ""),
+                + (mayDiffer ? " The events may differ from the erased ones, so rebuild the projections that warn." : "")
+                + edits,
         };
+    }
+
+    private async Task EndHoldAsync(long highest)
+    {
+        await StoreAsync(hold!.End(_store, highest, _head ?? 0)).ConfigureAwait(false);
+        await OpenRepairs.ForgetAsync(_store, target.Keys.Index, _entity).ConfigureAwait(false);
     }
 
     private async ValueTask<bool> GetsEventsAsync(string projection, CancellationToken cancellation) =>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Actors.Threads;
 
@@ -30,7 +31,12 @@ internal sealed class BackgroundWork
     {
         lock (_lock)
         {
-            _work = Task.WhenAll(_work, Task.Run(() => work(_stop)));
+            _work = Task.WhenAll(_work, Task.Run(() =>
+            {
+                // It outlasts the request that may have started it, and is no part of that trace.
+                Activity.Current = null;
+                return work(_stop);
+            }));
         }
     }
 }

@@ -5,6 +5,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Projections;
 using ShardedKv.Persistence.Reminders;
+using ShardedKv.Persistence.Repairs;
 using static ShardedKv.Core.Health.HealthWords;
 
 namespace ShardedKv.Persistence.Access;
@@ -22,7 +23,13 @@ internal sealed record JobSurvey(
     /// <summary>A restart or a rollout of the application takes less than this.</summary>
     private static readonly TimeSpan UnattendedMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>A repair of a usual entity takes less than this.</summary>
+    private static readonly TimeSpan HeldMax = TimeSpan.FromSeconds(5);
+
     private static readonly Key Start = Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Stored]);
+
+    /// <summary>The entities that a repair holds, each with the time of the first survey that has found it so.</summary>
+    private Dictionary<(string Journal, string Id), long> Held { get; init; } = [];
 
     /// <summary>The projections that no member has, each with the time of the first survey that has found it so.
     /// </summary>
@@ -34,6 +41,7 @@ internal sealed record JobSurvey(
     public static async Task<JobSurvey> ReadAsync(StoreCalls store, long now, JobSurvey? earlier = null)
     {
         Dictionary<string, long> unattended = [];
+        Dictionary<(string, string), long> held = [];
         List<QueueFigures> queues = [];
         List<(string, KvProjectionStatus)> projections = [];
         await foreach (var space in SpacesAsync(store, ReadTier.Eventual).ConfigureAwait(false))
@@ -48,6 +56,11 @@ internal sealed record JobSurvey(
             else if (JournalSettings.IsName(space)
                 && await JournalBrowser.OpenAsync(store, space).ConfigureAwait(false) is { } journal)
             {
+                await foreach (var id in OpenRepairs.HeldAsync(store, journal.Keys).ConfigureAwait(false))
+                {
+                    held[(space, id)] = earlier?.Held.GetValueOrDefault((space, id), now) ?? now;
+                }
+
                 var found = await journal.ProjectionsAsync(null).ToListAsync().ConfigureAwait(false);
                 foreach (var status in found)
                 {
@@ -62,13 +75,18 @@ internal sealed record JobSurvey(
             }
         }
 
-        return new(queues, projections) { Unattended = unattended, Now = now };
+        return new(queues, projections) { Unattended = unattended, Held = held, Now = now };
     }
 
-    /// <summary>They hold neither errors nor names of reminders, because users without rights on keys can see them.
-    /// </summary>
+    /// <summary>They hold neither errors nor names of reminders or entities, because users without rights on keys can see
+    /// them.</summary>
     public IReadOnlyList<HealthFinding> Findings() =>
     [
+        .. About(
+            "repair-unfinished", Warning, "entities of these journals cannot recover until their repair has ended",
+            Held.Where(one => Now - one.Value >= HeldMax.Ticks).CountBy(one => one.Key.Journal)
+                .Select(one => $"{one.Key} ({one.Value})"),
+            "'skv data' names them. Unless a repair is still running, repeat it."),
         .. About(
             "projection-failing", Warning, "an error stops these projections or their rebuilds",
             NamesOf(status => status.Error is not null), "'skv projections' and the console's Jobs show the errors."),

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Formats;
@@ -37,9 +39,12 @@ internal sealed class IndexKeys(KeySpace space)
     /// <summary><see cref="Repaired"/>, and after it the keys of <see cref="Listener"/>.</summary>
     public KeyRange RepairNews => KeyRange.Prefix(Repaired);
 
-    /// <summary>Holds the newest <see cref="ErasureTime.Revision"/> after which an entity has come back with events
-    /// that may differ from the erased ones.</summary>
+    /// <summary>Like <see cref="DiffersIn"/>, for an erasure whose lists are not known. It concerns all of them.
+    /// </summary>
     public Key Differs { get; } = space.Stored('u');
+
+    /// <summary>The keys of <see cref="Repairing"/>.</summary>
+    public KeyRange AllRepairing => KeyRange.Prefix(Repairing([]));
 
     /// <summary>The pages that point to all events.</summary>
     public NumberedKeys AllEvents { get; } = new(space.Watchable('e', [0, 0]));
@@ -54,15 +59,33 @@ internal sealed class IndexKeys(KeySpace space)
     /// <see cref="Repaired"/> that the process has obeyed.</summary>
     public Key Listener(Guid process) => space.Watchable('v', process.ToByteArray());
 
-    /// <summary>Holds the highest offset whose pointer was removed from a list. It has only 32 bits of a hash of the
-    /// list's tag, because that may name somebody who was erased.</summary>
+    /// <summary>Stands for a list in what outlasts an erasure, because its tag may name somebody who was erased.
+    /// </summary>
+    public static int HashOf(NumberedKeys list) => BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData(list.Prefix.Span));
+
+    /// <summary>Holds the highest offset whose pointer was removed from a list.</summary>
     /// <param name="byErasure">Erasures have a key of their own, because a later rebuild does not miss their events.
     /// </param>
-    public Key Removed(NumberedKeys list, bool byErasure) =>
-        space.Stored(byErasure ? 'n' : 'm', SHA256.HashData(list.Prefix.Span).AsSpan(0, sizeof(int)));
+    public Key Removed(NumberedKeys list, bool byErasure) => OfList(byErasure ? 'n' : 'm', HashOf(list));
+
+    /// <summary>Holds the newest <see cref="ErasureTime.Revision"/> after which an entity has come back with events in
+    /// this list that may differ from the erased ones.</summary>
+    public Key DiffersIn(int listHash) => OfList('u', listHash);
+
+    /// <summary>Exists while a repair holds the entity. Its value is empty.</summary>
+    public Key Repairing(ReadOnlySpan<byte> id) => space.Stored('j', id);
+
+    public string IdOfRepairing(Key key) => Encoding.UTF8.GetString(key.Span[Repairing([]).Span.Length..]);
 
     /// <summary>The pages that point to the events with a tag.</summary>
     /// <exception cref="ArgumentException">The tag is empty, too long or not valid Unicode.</exception>
     public NumberedKeys Tagged(string tag) =>
         new(space.Watchable('e', JournalKeys.WithLength(JournalKeys.BytesOf(tag, TagBytesMax, "tag"))));
+
+    private Key OfList(char kind, int hash)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, hash);
+        return space.Stored(kind, bytes);
+    }
 }

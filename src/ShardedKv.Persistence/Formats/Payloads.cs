@@ -4,6 +4,7 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
 using Google.Protobuf;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Core.Values;
@@ -21,11 +22,18 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
 
     private readonly NamedTypes _named = NamedTypes.Of(system);
     private volatile bool _usesNames;
+    private volatile bool _storesTraces;
 
-    /// <summary>To be awaited before each write. It learns whether the cluster's level allows stable names yet.
-    /// </summary>
+    /// <summary>To be awaited before each write. It learns whether the cluster's level allows stable names and
+    /// traces yet.</summary>
     public async ValueTask LearnLevelAsync(IKvStore store, CancellationToken cancellation)
     {
+        if (!_storesTraces && CallSpans.Current is not null)
+        {
+            _storesTraces =
+                await IStoreInternals.Of(store).GetLevelAsync(cancellation).ConfigureAwait(false) >= FeatureLevels.Traces;
+        }
+
         if (_usesNames || _named.Names.Count == 0)
         {
             return;
@@ -43,6 +51,9 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
 
         _usesNames |= level >= FeatureLevels.EventNames;
     }
+
+    /// <summary>A trace as a row has it. It is empty if there is none, or if the cluster cannot store it yet.</summary>
+    public string Stored(string? trace) => _storesTraces ? trace ?? "" : "";
 
     /// <summary>Actor references are written with their full addresses.</summary>
     /// <exception cref="NotSupportedException">The payload would not come back, or cannot be written.</exception>
@@ -81,6 +92,7 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
             AdapterManifest = persistent.Manifest ?? "",
             Type = type,
             Payload = UnsafeByteOperations.UnsafeWrap(bytes),
+            Trace = Stored(TracedSender.TraceOf(persistent.Sender)),
         };
         if (tagged?.Tags is { Count: > 0 } tags)
         {

@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Entities;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
 using ShardedKv.Persistence.Formats;
@@ -51,11 +54,19 @@ internal sealed class KvJournal : AsyncWriteJournal
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         var call = Current.Value ?? new Call(null);
-        var open = await _journal.OpenToRecoverAsync().ConfigureAwait(false);
-        call.Recovered = await _journal.Recoveries
-            .ReplayAsync(open.Store, call.Actor, _journal.Keys.Of(persistenceId), fromSequenceNr + 1, call.LastWanted)
-            .ConfigureAwait(false);
-        return call.Recovered.Head?.Highest ?? 0;
+        using var span = CallSpans.Begin("recover", _journal.Keys.Name, call.Trace);
+        try
+        {
+            var open = await _journal.OpenToRecoverAsync().ConfigureAwait(false);
+            var entity = _journal.Keys.Of(persistenceId);
+            call.Recovered = await _journal.Recoveries
+                .ReplayAsync(open.Store, call.Actor, entity, fromSequenceNr + 1, call.LastWanted).ConfigureAwait(false);
+            return call.Recovered.Head?.Highest ?? 0;
+        }
+        catch (Exception failure) when (span.Fails(failure))
+        {
+            throw;
+        }
     }
 
     public override async Task ReplayMessagesAsync(
@@ -67,6 +78,7 @@ internal sealed class KvJournal : AsyncWriteJournal
         Action<IPersistentRepresentation> recoveryCallback)
     {
         var call = Current.Value ?? new Call(null);
+        using var span = CallSpans.Begin("replay", _journal.Keys.Name, call.Trace);
         var open = await _journal.OpenAsync().ConfigureAwait(false);
         var entity = _journal.Keys.Of(persistenceId);
         await _replays.RunAsync(open.Store, entity.Partition, async () =>
@@ -111,8 +123,11 @@ internal sealed class KvJournal : AsyncWriteJournal
 
         Current.Value = message switch
         {
-            ReplayMessages replay =>
-                new(replay.PersistentActor) { LastWanted = replay.Max > 0 ? replay.ToSequenceNr : 0 },
+            ReplayMessages replay => new(replay.PersistentActor)
+            {
+                LastWanted = replay.Max > 0 ? replay.ToSequenceNr : 0,
+                Trace = EntityStarts.Take(replay.PersistentActor),
+            },
             DeleteMessagesTo delete => new(delete.PersistentActor)
             {
                 Fence = _journal.Recoveries.FenceOf(delete.PersistentActor, delete.PersistenceId),
@@ -206,16 +221,38 @@ internal sealed class KvJournal : AsyncWriteJournal
         var fence = _journal.Recoveries.FenceOf(sender, id);
         using var turn = _journal.Writes.Enter(id);
         _journal.Recoveries.Writing(id);
-        await turn.BegunElsewhere;
-        var open = await _journal.OpenAsync().ConfigureAwait(false);
-        await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
-        await open.Events.WriteAsync(writes, fence, encode, rejections).ConfigureAwait(false);
+        using var span = CallSpans.Source.HasListeners() ? BeginSpan(writes) : null;
+        try
+        {
+            await turn.BegunElsewhere;
+            var open = await _journal.OpenAsync().ConfigureAwait(false);
+            await _payloads.LearnLevelAsync(open.Store.Store, open.Store.Cancellation).ConfigureAwait(false);
+            await open.Events.WriteAsync(writes, fence, encode, rejections).ConfigureAwait(false);
+            if (span is not null && rejections.OfType<Exception>().FirstOrDefault() is { } rejection)
+            {
+                span.Fails(rejection);
+            }
+        }
+        catch (Exception failure) when (span.Fails(failure))
+        {
+            throw;
+        }
     }
+
+    /// <summary>Events of several commands can be written together. Their span is in the first one's trace.</summary>
+    private Activity? BeginSpan(IEnumerable<AtomicWrite> writes) => CallSpans.Begin(
+        "persist",
+        _journal.Keys.Name,
+        writes.SelectMany(write => (IImmutableList<IPersistentRepresentation>)write.Payload)
+            .Select(persistent => TracedSender.TraceOf(persistent.Sender)).OfType<string>().FirstOrDefault());
 
     /// <summary>A replay or a deletion, and the actor that has asked for it.</summary>
     private sealed record Call(IActorRef? Actor)
     {
         public long LastWanted { get; init; }
+
+        /// <summary>The trace of the message that has started the actor.</summary>
+        public string? Trace { get; init; }
 
         public ActorFence? Fence { get; init; }
 

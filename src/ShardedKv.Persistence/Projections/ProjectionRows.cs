@@ -107,15 +107,17 @@ internal sealed record ProjectionRows(StoreCalls Store, ProjectionKeys Keys)
     {
         var (list, beganAt) = (IndexList.Of(journal, stored.Tag).Pages, stored.Row.BeganAt);
         var removed = await IndexCleaner.RemovedAsync(Store, journal.Index, list, beganAt).ConfigureAwait(false);
-        var differs = await Store.GetAsync(journal.Index.Differs).ConfigureAwait(false);
+        var marks = await Store.GetManyAsync([journal.Index.Differs, journal.Index.DiffersIn(IndexKeys.HashOf(list))])
+            .ConfigureAwait(false);
         var slices = await SlicesAsync(stored).ConfigureAwait(false);
         var behind = await GapOfKeptEventsAsync(stored, slices, journal).ConfigureAwait(false);
         var slowest = slices.Min(slice => slice.Offset);
         var gap = removed > slowest ? (behind?.First ?? slowest + 1, Math.Max(removed, behind?.Last ?? 0)) : behind;
         List<UnnotedWarning> warnings = gap is var (first, last) ? [new(NoteKind.Gap, first, last)] : [];
-        if (differs is not null && JournalKeys.NumberOf(differs.Value.Span) >= beganAt)
+        if (marks.OfType<Found>().Where(mark => JournalKeys.NumberOf(mark.Value.Span) >= beganAt)
+            .Max(mark => (long?)mark.Revision.Value) is { } differsAt)
         {
-            warnings.Add(new(NoteKind.OtherEvents, 0, differs.Revision.Value));
+            warnings.Add(new(NoteKind.OtherEvents, 0, differsAt));
         }
 
         return warnings;

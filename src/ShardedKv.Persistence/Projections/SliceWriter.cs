@@ -207,6 +207,7 @@ internal sealed class SliceWriter(
             ? skip.WasHandled
             : isBack || ProjectionChanges.HadGot(row, id, offset, stored.Tags));
         hangs.Begin(one);
+        using var span = stored.Trace is "" ? null : CallSpans.BeginAfter($"projection {_projection.Name}", stored.Trace);
         try
         {
             // An event adapter can make several envelopes of one event. They are always in the same batch.
@@ -224,6 +225,10 @@ internal sealed class SliceWriter(
                     .ConfigureAwait(false);
                 transaction?.CheckAwaited();
             }
+        }
+        catch (Exception failure) when (span.Fails(failure))
+        {
+            throw;
         }
         finally
         {

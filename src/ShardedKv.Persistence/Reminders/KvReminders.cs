@@ -219,6 +219,7 @@ public sealed class KvReminders
             var (type, bytes) = Serialize(name, message);
             var row = new ReminderRow { Type = type, Payload = ByteString.CopyFrom(bytes), Repeats = schedule.Repeats };
             (row.Id, row.Due) = (Random.Shared.NextInt64(), schedule.FirstAfter(now));
+            row.Trace = _payloads.Stored(CallSpans.Current);
 
             // A place in the past would make the reader of the queue pass over all deleted places again.
             row.AttemptAt = Math.Max(row.Due, now.Earliest.UtcTicks);

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 
@@ -213,10 +214,18 @@ internal sealed class QueueReader
     {
         var retries = ReminderKeys.IsRetry(due.Place) ? 1 : 0;
         Interlocked.Add(ref _unansweredRetries, retries);
-        var error = reminder is null ? null : await _sender.SendAsync(reminder, Abort).ConfigureAwait(false);
+        var error = reminder is null ? null : await SendAsync(reminder, due.Row!.Trace).ConfigureAwait(false);
         _outcomes.Enqueue(new(due, error));
         Interlocked.Add(ref _unansweredRetries, -retries);
         Wake();
+    }
+
+    private async Task<string?> SendAsync(KvReminder reminder, string trace)
+    {
+        using var span = trace is "" ? null : CallSpans.BeginAfter($"reminder {_queue.Queue}", trace);
+        var error = await _sender.SendAsync(reminder, Abort).ConfigureAwait(false);
+        span?.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error);
+        return error;
     }
 
     /// <returns>The size of the place's row.</returns>

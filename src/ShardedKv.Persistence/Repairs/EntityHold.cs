@@ -33,7 +33,7 @@ internal sealed record EntityHold(EntityKeys Entity, EntityHead? Head, Revision 
     /// <param name="mustBeUnchanged">Whether it fails if events were added since it was read. It then also creates an
     /// entity that does not exist.</param>
     /// <returns>Null if somebody else has changed the entity.</returns>
-    public async Task<EntityHold?> TakeAsync(StoreCalls store, EntityWriter writer, bool mustBeUnchanged)
+    public async Task<EntityHold?> TakeAsync(StoreCalls store, IndexKeys keys, EntityWriter writer, bool mustBeUnchanged)
     {
         if (!store.Level.HasLives || (Head is null && !mustBeUnchanged))
         {
@@ -45,14 +45,18 @@ internal sealed record EntityHold(EntityKeys Entity, EntityHead? Head, Revision 
         var write = mustBeUnchanged
             ? PreparedWrite.Of(EntityChange.Highest, Entity, new(highest, default), author, highest)
             : PreparedWrite.Of(EntityChange.Life, Entity, null, author, 0);
-        return await writer.WriteAsync(write).ConfigureAwait(false) switch
+        await OpenRepairs.NoteAsync(store, keys, Entity).ConfigureAwait(false);
+        var refusal = await writer.WriteAsync(write).ConfigureAwait(false);
+        if (refusal is null && await ReadAsync(store, Entity).ConfigureAwait(false) is var held
+            && held.Head?.Life == author.Life)
         {
-            { Cause: RefusalCause.Fenced or RefusalCause.Behind } => null,
-            { } refusal => throw Refusals.Of(write, refusal),
-            null => await ReadAsync(store, Entity).ConfigureAwait(false) is var held && held.Head?.Life == author.Life
-                ? held
-                : null,
-        };
+            return held;
+        }
+
+        await OpenRepairs.ForgetAsync(store, keys, Entity).ConfigureAwait(false);
+        return refusal is { Cause: not (RefusalCause.Fenced or RefusalCause.Behind) } other
+            ? throw Refusals.Of(write, other)
+            : null;
     }
 
     /// <summary>The write that ends the hold, and lets actors recover.</summary>

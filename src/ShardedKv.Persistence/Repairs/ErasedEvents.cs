@@ -15,8 +15,9 @@ namespace ShardedKv.Persistence.Repairs;
 /// right if the checksum of the newest mark matches. Otherwise the projections warn.</remarks>
 /// <param name="newestLast">The highest sequence number at the erasure that has left <paramref name="newest"/>.</param>
 /// <param name="last">The highest one of all marks.</param>
-internal sealed class ErasedEvents(ErasureMark newest, long newestLast, long last)
+internal sealed class ErasedEvents(IndexKeys keys, ErasureMark newest, long newestLast, long last)
 {
+    private readonly EventLists _lists = new(keys);
     private long _checksum;
 
     /// <summary>The highest sequence number of the events that come back.</summary>
@@ -45,19 +46,22 @@ internal sealed class ErasedEvents(ErasureMark newest, long newestLast, long las
             Revision = await store.ShardRevisionAsync(keys.Index.State).ConfigureAwait(false),
             Offset = long.MaxValue,
         };
-        return new(mark, NumberedKeys.NumberOf(found.Key), last);
+        return new(keys.Index, mark, NumberedKeys.NumberOf(found.Key), last);
     }
 
     /// <summary>The checksum of some events is the sum of these. Each covers its writer's random ID and its time, so it
     /// cannot confirm a guess about what was erased.</summary>
-    public static long ChecksumOf(NumberedEvent one) => BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(
-        [.. JournalKeys.BytesOf(one.SequenceNr), .. new StoredEvent(one.Event) { Erased = null }.ToByteArray()]));
+    public static long ChecksumOf(NumberedEvent one) => BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData([
+        .. JournalKeys.BytesOf(one.SequenceNr),
+        .. new StoredEvent(one.Event) { Erased = null, Trace = "" }.ToByteArray(),
+    ]));
 
     /// <summary>Marks an event if it comes back. Call it for all events of the new history, also for those that are
     /// stored already.</summary>
     public void Recognize(NumberedEvent one)
     {
         one.Event.Erased = one.SequenceNr <= last ? newest.Time : null;
+        _lists.Add(one.Event);
         _checksum = unchecked(
             _checksum + (one.SequenceNr >= newest.First && one.SequenceNr <= newestLast ? ChecksumOf(one) : 0));
     }
@@ -65,10 +69,13 @@ internal sealed class ErasedEvents(ErasureMark newest, long newestLast, long las
     /// <summary>Has the projections warn, unless they are known to have had exactly the marked events.</summary>
     /// <param name="highest">That of the new history.</param>
     /// <returns>Whether the events may differ.</returns>
-    public async Task<bool> WarnIfDifferentAsync(StoreCalls store, IndexKeys keys, long highest)
+    public async Task<bool> WarnIfDifferentAsync(StoreCalls store, long highest)
     {
         var mayDiffer = newest.First == 0 || newest.Checksum != _checksum || Math.Min(highest, last) != newestLast;
-        await (mayDiffer ? store.RaiseAsync(keys.Differs, newest.Time.Revision) : Task.CompletedTask)
+        var marks = newest.Lists.Count > 0 && last == newestLast && _lists.Hashes is [_, ..] lists
+            ? lists.Union(newest.Lists).Select(keys.DiffersIn)
+            : [keys.Differs];
+        await Task.WhenAll(marks.Where(_ => mayDiffer).Select(mark => store.RaiseAsync(mark, newest.Time.Revision)))
             .ConfigureAwait(false);
         return mayDiffer;
     }

@@ -103,7 +103,7 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
             seen = await EntityHold.ReadAsync(store, entity).ConfigureAwait(false);
         }
 
-        return await seen.TakeAsync(store, _writer, mustBeUnchanged: false).ConfigureAwait(false)
+        return await seen.TakeAsync(store, keys.Index, _writer, mustBeUnchanged: false).ConfigureAwait(false)
             ?? throw Disturbed(entity);
     }
 
@@ -129,12 +129,15 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
     {
         var (entity, highest) = (hold.Entity, hold.Head?.Highest ?? 0);
         var deletedTo = await store.GetNumberAsync(entity.DeletedTo).ConfigureAwait(false) ?? 0;
-        var mark = new ErasureMark();
+        var (mark, lists) = (new ErasureMark(), new EventLists(keys.Index));
         if (kept is not null && hold.IsHeld)
         {
             mark.First = highest + 1;
             await AddAsync(EventRows.ReadAsync(store, entity, 1, highest).SelectMany(page => page)).ConfigureAwait(false);
             await AddAsync(_kept.ReadAsync(entity, kept[entity.Id], before: mark.First)).ConfigureAwait(false);
+
+            // A projection may also have had events that were deleted since, with any tag.
+            mark.Lists.AddRange(mark.First == 1 ? lists.Hashes : []);
         }
 
         try
@@ -159,16 +162,24 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
             {
                 mark.First = Math.Min(mark.First, one.SequenceNr);
                 mark.Checksum = unchecked(mark.Checksum + ErasedEvents.ChecksumOf(one));
+                lists.Add(one.Event);
             }
         }
     }
 
-    /// <summary>Deletes the head, which ends the hold.</summary>
     private async Task<bool> ForgetAsync(Emptied emptied, ErasureTime time)
+    {
+        await DeleteHeadAsync(emptied, time).ConfigureAwait(false);
+        await OpenRepairs.ForgetAsync(store, keys.Index, emptied.Hold.Entity).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>That ends the hold.</summary>
+    private async Task DeleteHeadAsync(Emptied emptied, ErasureTime time)
     {
         if (emptied.Hold is not { Entity: var entity, Head: { } head })
         {
-            return true;
+            return;
         }
 
         emptied.Mark.Time = head.IsHeld ? time : null;
@@ -181,9 +192,10 @@ internal sealed class Erasure(JournalKeys keys, StoreCalls store, IndexInterest 
 
         // Without a hold, the actor can have saved a snapshot, which does not change the head.
         var isEmpty = head.IsHeld || await store.FirstAsync(new Scan(entity.Snapshots.All)).ConfigureAwait(false) is null;
-        return isEmpty && (isDone || (await EntityHold.ReadAsync(store, entity).ConfigureAwait(false)).Head == left)
-            ? true
-            : throw Disturbed(entity);
+        if (!isEmpty || !(isDone || (await EntityHold.ReadAsync(store, entity).ConfigureAwait(false)).Head == left))
+        {
+            throw Disturbed(entity);
+        }
     }
 
     private async Task SweepAsync(KeyRange pages, Dictionary<string, Emptied> emptied, long lastOffset)

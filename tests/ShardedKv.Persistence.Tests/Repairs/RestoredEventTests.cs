@@ -61,6 +61,35 @@ public sealed class RestoredEventTests : ProjectionSpec
         await ExpectAsync(Numbers(difference == "older" ? 2 : 3), mails: 3, warning: null);
     }
 
+    [Theory, InlineData("t"), InlineData("other")]
+    public async Task Only_the_projections_of_the_old_and_the_new_events_warn(string newTag)
+    {
+        Projections.Start(KvProjection.AtLeastOnce("other", "other", (_, _) => Task.CompletedTask));
+        await Projections.WaitAsync("other", Patience);
+        await BeginAsync(events: 1);
+        var export = await Support.ExportAsync("p");
+        export[1] = new() { Event = export[1].Event! with { Timestamp = DateTimeOffset.UnixEpoch, Tags = [newTag] } };
+
+        await Support.ImportAsync(export, "replace");
+
+        await ExpectAsync(Numbers(1), mails: 1, Differs);
+        Assert.Equal(newTag == "other", (await Projections.GetStatusAsync("other")).Warning is not null);
+    }
+
+    [Fact]
+    public async Task A_replacement_names_an_edited_type_and_a_snapshot_that_hides_it()
+    {
+        await BeginAsync(events: 2);
+        var export = await Support.ExportAsync("p");
+        export[1] = new() { Event = export[1].Event! with { Manifest = "mistyped" } };
+        export.Insert(1, new() { Snapshot = export[2].Event! with { Tags = null } });
+
+        var message = await Support.ImportAsync(export, "replace");
+
+        Assert.Contains("Event 1 is edited:\n- Its type is 'mistyped'", message, StringComparison.Ordinal);
+        Assert.Contains("recovers from snapshot 2", message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_model_that_was_rebuilt_without_the_events_gets_them_as_replays()
     {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using ShardedKv.Core.Entities;
 using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Tests.Entities;
 
@@ -107,9 +108,15 @@ public sealed class RunningActorTests : DoubleSpec
             new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, long.MaxValue), Patience);
         Assert.Contains("run it again", refusal.Cause.Message, StringComparison.Ordinal);
         await Assert.ThrowsAnyAsync<Exception>(async () => await Support.ExportAsync("a"));
+        var calls = new StoreCalls(Store, Patience, CancellationToken.None);
+        var first = await JobSurvey.ReadAsync(calls, now: 0);
+        Assert.Empty(first.Findings());
+        var later = await JobSurvey.ReadAsync(calls, TimeSpan.TicksPerMinute, first);
+        Assert.Equal("repair-unfinished", Assert.Single(later.Findings()).Code);
 
         await Support.ImportAsync(export);
         Assert.Equal("ab*cd", await new Diary(System, "a").ReadAsync());
+        Assert.Null(await calls.FirstAsync(new Scan(new JournalKeys("default", 16).Index.AllRepairing)));
     }
 
     [Fact]

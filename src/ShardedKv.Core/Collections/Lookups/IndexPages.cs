@@ -56,7 +56,7 @@ internal sealed class IndexPages(CollectionStore store, StoredCollection definit
         }
 
         var (lookup, count) = (new Lookup(store.Keys, definition.Revision, asked) { Content = ScanContent.Count }, 0L);
-        while (await store.TryLookUpAsync(lookup, cancellation).ConfigureAwait(false) is { } counted)
+        while (await LookUpAsync(lookup, cancellation).ConfigureAwait(false) is { } counted)
         {
             (lookup, count) = (lookup with { After = counted.Next }, count + counted.Skipped);
             if (counted.Next is null)
@@ -82,7 +82,7 @@ internal sealed class IndexPages(CollectionStore store, StoredCollection definit
 
         var lookup =
             new Lookup(store.Keys, definition.Revision, asked) { After = after, Limit = rows, Offset = offset };
-        if (await store.TryLookUpAsync(lookup, cancellation).ConfigureAwait(false) is not { } listed)
+        if (await LookUpAsync(lookup, cancellation).ConfigureAwait(false) is not { } listed)
         {
             return null;
         }
@@ -103,6 +103,26 @@ internal sealed class IndexPages(CollectionStore store, StoredCollection definit
         }
 
         return page;
+    }
+
+    private ValueTask<LookedUp?> LookUpAsync(Lookup lookup, CancellationToken cancellation)
+    {
+        return CallSpans.Current is { } parent ? TracedAsync(parent) : store.TryLookUpAsync(lookup, cancellation);
+
+        async ValueTask<LookedUp?> TracedAsync(string parent)
+        {
+            var indexes = string.Join(", ", query.Conditions.Select(condition => condition.Index.Name).Distinct());
+            using var span = CallSpans.Begin(lookup.Content == ScanContent.Count ? "count" : "lookup", store.Name, parent)
+                ?.SetTag("shardedkv.index", indexes);
+            try
+            {
+                return await store.TryLookUpAsync(lookup, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (span.Fails(failure))
+            {
+                throw;
+            }
+        }
     }
 
     private static IndexPage PageOf(IndexQuery asked, LookedUp reply)

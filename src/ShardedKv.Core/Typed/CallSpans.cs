@@ -1,0 +1,54 @@
+using System.Diagnostics;
+
+namespace ShardedKv.Core.Typed;
+
+/// <summary>Spans for the calls that an application makes, named by OpenTelemetry's conventions for database clients.
+/// The requests of a call are its children. Keys, IDs and values are left out, because they can hold personal data.
+/// </summary>
+/// <remarks>A call has a span only inside a trace, so the store's own work in the background starts none.</remarks>
+internal static class CallSpans
+{
+    public const string SystemName = "shardedkv";
+
+    public static ActivitySource Source { get; } = new("ShardedKv");
+
+    /// <summary>The span that this code runs in, as W3C's traceparent; null if nobody follows it.</summary>
+    /// <remarks>Background work inherits the span of the call that has started it, which has ended since.</remarks>
+    public static string? Current =>
+        Source.HasListeners() && Activity.Current is { Recorded: true, IsStopped: false } span ? span.Id : null;
+
+    /// <summary>Starts a span, and makes it the current one.</summary>
+    /// <param name="target">The collection or journal.</param>
+    /// <returns>Null if there is no parent, or if nobody follows it.</returns>
+    public static Activity? Begin(string operation, string? target, string? parent) =>
+        ActivityContext.TryParse(parent, null, out var context)
+            ? Source.StartActivity(
+                target is null ? operation : $"{operation} {target}",
+                ActivityKind.Client,
+                context,
+                [new("db.system.name", SystemName), new("db.operation.name", operation), .. TagOf(target)])
+            : null;
+
+    /// <summary>Starts the trace of work that an earlier trace has caused, with a link to that one.</summary>
+    /// <returns>Null if the cause was not traced, or if nobody follows this work.</returns>
+    public static Activity? BeginAfter(string name, string cause)
+    {
+        if (!ActivityContext.TryParse(cause, null, isRemote: true, out var context))
+        {
+            return null;
+        }
+
+        Activity.Current = null;
+        return Source.StartActivity(name, ActivityKind.Consumer, default(ActivityContext), links: [new(context)]);
+    }
+
+    /// <summary>Marks a span as failed. It returns false, so that it can be an exception's filter.</summary>
+    public static bool Fails(this Activity? span, Exception failure)
+    {
+        span?.SetTag("error.type", failure.GetType().FullName).SetStatus(ActivityStatusCode.Error);
+        return false;
+    }
+
+    private static KeyValuePair<string, object?>[] TagOf(string? target) =>
+        target is null ? [] : [new("db.collection.name", target)];
+}

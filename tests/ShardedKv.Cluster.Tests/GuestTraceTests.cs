@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using ShardedKv.Persistence;
+
+namespace ShardedKv.Cluster.Tests;
+
+/// <remarks>The listener hears every store of the process.</remarks>
+[CollectionDefinition(nameof(GuestTraceTests), DisableParallelization = true)]
+[Collection(nameof(GuestTraceTests))]
+public sealed class GuestTraceTests : IDisposable
+{
+    private static readonly ActivitySource Application = new("shop");
+
+    private readonly ConcurrentQueue<Activity> _ended = new();
+    private readonly ActivityListener _listener;
+
+    public GuestTraceTests()
+    {
+        _listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name is "ShardedKv" or "shop",
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = _ended.Enqueue,
+        };
+        ActivitySource.AddActivityListener(_listener);
+    }
+
+    [Fact]
+    public async Task A_trace_explains_its_request_and_the_store_starts_none_of_its_own()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithTills(only => only.Role = "node"));
+        await using var other = await node.StartClientAsync(akka => akka.WithTills(only => only.Role = "node"));
+        var store = KvStore.Of(node.Store);
+        await GuestApplication.SellAsync(node.System, "0", "ink");
+        await GuestApplication.UntilSoldAsync(store, "ink");
+        Assert.Empty(_ended);
+
+        // The entity is on the other member, and so its reply has to find the way back.
+        var sale = await TracedAsync(() => GuestApplication.SellAsync(other.System, "1", "book"));
+        var list = await TracedAsync(() => GuestApplication.UntilSoldAsync(store, "book"));
+        var setting = await TracedAsync(
+            () => KvReminders.Get(node.System, "tills").SetAsync("a", new Sale("2", "pen"), KvSchedule.After(default)));
+        var failing = await TracedAsync(() => Assert.ThrowsAsync<FormatException>(
+            () => store.TransactAsync(_ => throw new FormatException())));
+        await GuestApplication.UntilSoldAsync(store, "pen");
+
+        var persist = await EndedAsync("persist default", sale);
+        Assert.Equal(("shardedkv", ActivityKind.Client), (persist.GetTagItem("db.system.name"), persist.Kind));
+        await EndedAsync("recover default", sale);
+        var lookup = await EndedAsync("lookup sales", list);
+        Assert.Equal(("sales", "product"), (lookup.GetTagItem("db.collection.name"), lookup.GetTagItem("shardedkv.index")));
+        Assert.Equal("System.FormatException", (await EndedAsync("transact", failing)).GetTagItem("error.type"));
+        await TestMember.UntilAsync(() => Task.FromResult(_ended.Any(span => span.DisplayName == "reminder tills")));
+        var delivery = _ended.First(span => span.DisplayName == "reminder tills");
+        Assert.Equal(
+            [("projection sales", sale.TraceId), ("reminder tills", setting.TraceId), ("projection sales", delivery.TraceId)],
+            _ended.Where(span => span.ParentId is null && span.Source != Application).OrderBy(root => root.StartTimeUtc)
+                .Select(root => (root.DisplayName, root.Links.Single().Context.TraceId)).Distinct());
+    }
+
+    public void Dispose() => _listener.Dispose();
+
+    private static async Task<Activity> TracedAsync(Func<Task> handle)
+    {
+        using var request = Application.StartActivity("request")!;
+        await handle();
+        return request;
+    }
+
+    private async Task<Activity> EndedAsync(string name, Activity parent)
+    {
+        await TestMember.UntilAsync(() => Task.FromResult(_ended.Any(IsIt)));
+        return _ended.First(IsIt);
+
+        bool IsIt(Activity span) => span.DisplayName == name && span.ParentSpanId == parent.SpanId;
+    }
+}
