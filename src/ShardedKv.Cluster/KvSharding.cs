@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using ShardedKv.Actors;
 using ShardedKv.Actors.Placements;
-using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Cluster.Allocation;

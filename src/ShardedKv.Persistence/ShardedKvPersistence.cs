@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
-using ShardedKv.Actors.Serialization;
+using ShardedKv.Actors;
 using ShardedKv.Core.Keys;
 using ShardedKv.Persistence.Access;
 

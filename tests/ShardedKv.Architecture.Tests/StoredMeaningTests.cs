@@ -9,7 +9,7 @@ public sealed partial class StoredMeaningTests
     private static readonly string[] NewLevels =
     [
         "Oldest", "Known", "EventNames", "Migrations", "HeldRestores", "Switchovers", "Entities", "Lookups",
-        "ReadModels",
+        "ReadModels", "Traces",
     ];
 
     private static readonly string[] Comparisons =

@@ -24,6 +24,10 @@ internal static class ClassicTransport
     /// was started twice would then pass for a restart of the running one, and get that one downed.</summary>
     public const string PortIsNotShared = $"{Section}.tcp-reuse-addr = off";
 
+    /// <summary>Listens on any free port of the loopback address, and announces that.</summary>
+    public const string OnFreeLocalPort =
+        $$"""{{Section}} { hostname = "127.0.0.1", port = 0, public-hostname = "", public-port = 0 }""";
+
     private const string AdaptersPath = $"{Section}.applied-adapters";
 
     /// <summary>The host that an actor system with these settings will tell others to connect to.</summary>

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
+using ShardedKv.Actors;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Failover;
-using ShardedKv.Actors.Serialization;
 
 namespace ShardedKv.Cluster.Failover;
 

@@ -42,12 +42,19 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
     public async Task<ChangePlan?> PlanAsync(RequestId id, OperationBody change)
     {
         var status = await StatusAsync(TimeSpan.FromSeconds(2)).ConfigureAwait(false);
-        return await extension.ConfirmedMetaAsync(extension.Settings.Region.Deadline).ConfigureAwait(false) switch
+        try
         {
-            MetaConfirmation.Confirmed { State: var state } =>
-                state.OperationOf(id) is null ? ChangePlan.Of(state, status, change) : null,
-            var other => throw new TimeoutException(((MetaConfirmation.NotConfirmed)other).Reason),
-        };
+            return await extension.ConfirmedMetaAsync(extension.Settings.Region.Deadline).ConfigureAwait(false) switch
+            {
+                MetaConfirmation.Confirmed { State: var state } =>
+                    state.OperationOf(id) is null ? ChangePlan.Of(state, status, change) : null,
+                var other => throw new TimeoutException(((MetaConfirmation.NotConfirmed)other).Reason),
+            };
+        }
+        catch (AskTimeoutException silence)
+        {
+            throw new TimeoutException(silence.Message, silence);
+        }
     }
 
     /// <inheritdoc />

@@ -1,5 +1,4 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Http.Problems;
@@ -79,7 +78,7 @@ internal sealed class ChangeEndpoint(IStoreDoor cluster)
                 : seen == plan.Revision ? null
                 : ControllerProblems.Refused($"the plan has changed meanwhile. It is now: {plan.Text.TrimEnd('.')}");
         }
-        catch (Exception silence) when (silence is TimeoutException or CallRefusedException)
+        catch (TimeoutException silence)
         {
             return ControllerProblems.NotConfirmed(silence.Message);
         }

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Requests;
 using ShardedKv.Hosting;
@@ -12,8 +13,8 @@ namespace ShardedKv.TestKit;
 /// <summary>Runs a whole application in a test, for example with <c>WebApplicationFactory</c>.</summary>
 public static class KvTestServices
 {
-    private const string Alone = """
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, public-hostname = "", public-port = 0 }
+    private const string Alone = $$"""
+        {{ClassicTransport.OnFreeLocalPort}}
         akka.remote.flush-wait-on-shutdown = 100ms
         akka.cluster { seed-nodes = [], min-nr-of-members = 1, leader-actions-interval = 100ms }
         akka.cluster { periodic-tasks-initial-delay = 100ms, sharding.distributed-data.durable.keys = [] }

@@ -3,7 +3,7 @@ using System.Reflection;
 using Akka.Actor;
 using Akka.Serialization;
 
-namespace ShardedKv.Actors.Serialization;
+namespace ShardedKv.Actors;
 
 /// <summary>Lets the store's local messages pass <c>akka.actor.serialize-messages = on</c>, which serializes every
 /// message and reads it back at once. They hold tasks, buffers and files, so they are passed by reference.</summary>
