@@ -26,6 +26,8 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
     private const int DeferredBytesMax = 4 << 20;
 
+    private const int DeferredRoundsMax = 20;
+
     /// <summary>So many values that exchange their unique fields are put in one transaction.</summary>
     private const int ExchangedMax = 16;
 
@@ -151,10 +153,17 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
     private async Task PutDeferredAsync()
     {
-        List<(ExportedValue Value, string Owner)> refused = [];
-        foreach (var value in _deferred)
+        // A value that is put can free the field that an earlier one waits for.
+        var refused = _deferred.ConvertAll(value => (Value: value, Owner: ""));
+        for (var (round, before) = (0, int.MaxValue); round < DeferredRoundsMax && refused.Count < before; round++)
         {
-            refused.AddRange(await TryPutAsync(value).ConfigureAwait(false) is { } owner ? [(value, owner)] : []);
+            before = refused.Count;
+            var waiting = refused;
+            refused = [];
+            foreach (var (value, _) in waiting)
+            {
+                refused.AddRange(await TryPutAsync(value).ConfigureAwait(false) is { } owner ? [(value, owner)] : []);
+            }
         }
 
         // Each value of an exchange waits for another one to give up its field.
@@ -166,7 +175,11 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             refused.RemoveAll(exchange.Contains);
         }
 
-        refused.ForEach(one => LeaveOut(one.Value, one.Owner));
+        // The first owner is named, and should be one that the file does not change.
+        foreach (var (value, owner) in refused.OrderBy(one => refused.Exists(other => other.Value.Id == one.Owner)))
+        {
+            LeaveOut(value, owner);
+        }
     }
 
     private void LeaveOut(ExportedValue value, string owner)

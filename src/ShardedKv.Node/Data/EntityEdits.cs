@@ -58,6 +58,9 @@ internal static class EntityEdits
             ? ""
             : $"\n- Its type is {Quoted(next.Manifest)} instead of {Quoted(old.Manifest)}. If the application does not "
                 + "know that type, the actor cannot recover.")
+        + ((old.Tags ?? []).ToHashSet().SetEquals(next.Tags ?? [])
+            ? ""
+            : "\n- It has other tags, so other projections get it in a rebuild.")
         + (old.Bytes.Span.SequenceEqual(next.Bytes.Span) ? ""
             : JsonChanges.FaultOf(old.Bytes) is null && JsonChanges.FaultOf(next.Bytes) is null
                 ? JsonChanges.Describe(old.Bytes, next.Bytes, onlyTypes: false)

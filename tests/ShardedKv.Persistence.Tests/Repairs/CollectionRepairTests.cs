@@ -104,6 +104,9 @@ public sealed class CollectionRepairTests(RepairedNode node)
         var exchanged = Edited("6@x", "six@y").Replace("7@x", "6@x").Replace("six@y", "7@x");
         await node.PostAsync(200, import, exchanged);
         Assert.Equal("7", await IdsAsync(users, "index=mail&is=6%40x"));
+        var chain = exchanged.Replace("3@x", "later@x").Replace("2@x", "3@x");
+        await node.PostAsync(200, replace, chain);
+        Assert.Equal("2", await IdsAsync(users, "index=mail&is=3%40x"));
         var repeated = export.Replace("\"id\":\"9\"", "\"id\":\"8\"");
         Assert.Contains("same ID: 1 ('8')", await node.PostAsync(409, "collections/import?mode=replace", repeated), StringComparison.Ordinal);
         await node.PostAsync(200, import, Edited("4@x", "four@x"));
