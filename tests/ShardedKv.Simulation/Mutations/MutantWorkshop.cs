@@ -43,11 +43,11 @@ internal sealed class MutantWorkshop : IDisposable
         CopyFiles(AppContext.BaseDirectory, ProgramFolder);
         BuildWithSwitches(Backups);
 
-        // It needs the actors, which take long to build.
-        if (mutations.Any(mutation => mutation.File.Split('/')[1] == Persistence))
+        // The other libraries need the actors, which take long to build.
+        foreach (var project in mutations.Select(mutation => mutation.File.Split('/')[1]).Except([.. _projects]))
         {
-            _projects.Add(Persistence);
-            BuildWithSwitches(Persistence);
+            _projects.Add(project);
+            BuildWithSwitches(project);
         }
     }
 
