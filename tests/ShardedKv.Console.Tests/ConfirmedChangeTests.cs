@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
@@ -13,7 +14,7 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
     private readonly string _id = $"{Guid.NewGuid():n}";
 
     public static TheoryData<string> Actions =>
-        ["erase", "replace", "edit", "delete", "drop", "run", "cancel", "rebuild", "move", "break"];
+        ["erase", "replace", "edit", "delete", "drop", "import", "run", "cancel", "rebuild", "move", "break"];
 
     [SkippableTheory, MemberData(nameof(Actions))]
     public async Task It_leaves_what_its_user_has_not_seen(string action)
@@ -64,7 +65,9 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
         {
             await page.SaysAsync("It is not known how far the repair has got");
             await change.Button.ClickAsync();
-            await Expect(page.Dialog.Last).ToContainTextAsync(Refusal());
+            await (action == "import"
+                ? page.SaysAsync("Nothing needs to be changed")
+                : Expect(page.Dialog.Last).ToContainTextAsync(Refusal()));
         }
 
         Assert.Equal((2, await after.Task), (sent, await change.State()));
@@ -89,6 +92,27 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
         await page.SaysAsync("may have been applied");
         await Task.Delay(TimeSpan.FromSeconds(1.5));
         Assert.Equal((1, before), (sent, await change.State()));
+    }
+
+    [SkippableFact]
+    public async Task A_button_that_does_not_ask_leaves_what_its_user_has_not_seen()
+    {
+        console.NeedBrowser();
+        await OrderAsync(_id);
+        await shop.UntilAsync("POST store/v1/projections/pause?name=sales");
+        await using var page = await console.OpenAsync(shop.Store, "#projection?name=sales");
+        await page.Page.RouteAsync(Confirmation(), async route =>
+        {
+            await shop.UntilAsync("POST store/v1/projections/resume?name=sales");
+            await shop.UntilAsync("POST store/v1/projections/pause?name=sales");
+            await route.ContinueAsync();
+        });
+
+        await page.Button("Resume").DblClickAsync();
+
+        await Expect(page.Main).ToContainTextAsync(Refusal());
+        Assert.Contains("\"paused\":true", await shop.TextAsync("store/v1/projection?name=sales"), StringComparison.Ordinal);
+        await shop.UntilAsync("POST store/v1/projections/resume?name=sales");
     }
 
     [SkippableFact]
@@ -150,6 +174,7 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
             "edit" or "delete" => OfValueAsync(action == "edit"),
             "run" or "cancel" => OfReminderAsync(action == "run"),
             "drop" => DropAsync(),
+            "import" => ImportAsync(),
             "rebuild" => RebuildAsync(),
             "move" => MoveAsync(),
             _ => BreakAsync(),
@@ -226,6 +251,25 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
             await OpenAsync($"#collection?name={_id}", "Drop the collection…"),
             "Drop",
             () => shop.UntilAsync($"POST store/v1/values/put?collection={_id}&id=a&confirm=true", body: "1"),
+            () => shop.TextAsync($"store/v1/values?collection={_id}"));
+    }
+
+    private async Task<Change> ImportAsync()
+    {
+        var header = $$$"""{"collection":{"format":1,"name":"{{{_id}}}","indexes":[]}}""";
+        await shop.UntilAsync("POST store/v1/collections/import?confirm=true", body: header + """{"end":true}""");
+        var page = await OpenAsync("#data", "Import a collection…");
+        await page.Dialog.Locator("[type=file]").SetInputFilesAsync(new FilePayload
+        {
+            Name = "values.jsonl",
+            MimeType = "text/plain",
+            Buffer = Encoding.UTF8.GetBytes(header + """{"value":{"id":"a","payload":"1"}}{"end":true}"""),
+        });
+        await page.Dialog.Locator("select[name=mode]").SelectOptionAsync("replace");
+        await page.Button("Continue").ClickAsync();
+        return await Change.OfAsync(
+            page, "Import",
+            () => shop.UntilAsync($"POST store/v1/values/put?collection={_id}&id=b&confirm=true", body: "2"),
             () => shop.TextAsync($"store/v1/values?collection={_id}"));
     }
 

@@ -28,6 +28,9 @@ internal sealed class ReminderQueueDocument
     [JsonRequired]
     public long FailedCount { get; set; }
 
+    [Field("Pass this to a retry of all failed reminders, which is then refused if their number has changed.")]
+    public long? Revision { get; set; }
+
     [Field("The number of all its waiting reminders. Absent if they are too many to count in a second.")]
     public long? WaitingCount { get; set; }
 
@@ -74,6 +77,9 @@ internal sealed class ReminderDocument
 [Document("ReminderDetail", "The occurrences of one reminder.")]
 internal sealed class ReminderDetailDocument
 {
+    [Field("Pass this to a repair, to change nothing newer.")]
+    public long? Revision { get; set; }
+
     [Field("True while its queue is paused.")]
     [JsonRequired]
     public bool Paused { get; set; }
@@ -142,6 +148,9 @@ internal sealed class ProjectionDetailDocument
 
     [Field("The version of the members that run it.")]
     public int Version { get; set; }
+
+    [Field("Pass this to a repair, to change nothing newer.")]
+    public long? Revision { get; set; }
 
     [Field("The number of its slices.")]
     [JsonRequired]

@@ -52,7 +52,8 @@ internal static class RepairRoutes
 
     private static readonly Parameter Revision = new(
         Place.Query, QueryNames.Revision, ValueForms.Int64 with { Minimum = 0 },
-        "Refuse the change unless its target still has this revision, or with 0, unless it is absent. A plan names it.");
+        "Refuse the change unless its target still has this revision, or with 0, unless it is absent. A plan names it, "
+        + "and so does the target's own document.");
 
     private static readonly Content Lines = new(LinesType, ValueForms.Bytes)
     {
@@ -89,13 +90,13 @@ internal static class RepairRoutes
         "The collection serves meanwhile. The application indexes the values that were edited in the file."
         + Repeatable,
         Text(QueryNames.Collection, "The collection. The default is the one that the export names."), CollectionMode,
-        SkipUniqueCheck, Confirm) with
+        SkipUniqueCheck, Revision, Confirm) with
     { Body = Lines };
 
     public static readonly HttpRoute RestoreCollection = Repair(
         "/v1/collections/restore", "restoreCollection", "Restore a collection from a backup",
         "The collection serves meanwhile. This also needs the permission `backup`." + Repeatable,
-        Collection, At, CollectionMode, SkipUniqueCheck, Confirm) with
+        Collection, At, CollectionMode, SkipUniqueCheck, Revision, Confirm) with
     { Rule = RouteRule.RestorePart };
 
     public static readonly HttpRoute DropCollection = Repair(
@@ -122,11 +123,11 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute PauseProjection = Repair(
         "/v1/projections/pause", "pauseProjection", "Pause a projection", "The pause lasts across restarts.",
-        Projection, Journal);
+        Projection, Journal, Revision);
 
     public static readonly HttpRoute ResumeProjection = Repair(
         "/v1/projections/resume", "resumeProjection", "Let a projection go on",
-        "A failing one tries again at once.", Projection, Journal);
+        "A failing one tries again at once.", Projection, Journal, Revision);
 
     public static readonly HttpRoute SkipEvent = Repair(
         "/v1/projections/skip", "skipEvent", "Skip the event that stops a projection", "A rebuild tries it again.",
@@ -141,7 +142,7 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute CancelRebuild = Repair(
         "/v1/projections/cancel-rebuild", "cancelRebuild", "Cancel a projection's rebuild",
-        "The old read model stays in use.", Projection, Journal);
+        "The old read model stays in use.", Projection, Journal, Revision);
 
     public static readonly HttpRoute DeleteProjection = Repair(
         "/v1/projections/delete", "deleteProjection", "Delete a projection",
@@ -156,7 +157,7 @@ internal static class RepairRoutes
 
     public static readonly HttpRoute RetryReminders = Repair(
         "/v1/reminders/retry", "retryReminders", "Have failed reminders delivered again", "They keep their IDs.",
-        Queue, Text(QueryNames.Name, "Only this reminder, and not all failed ones."));
+        Queue, Text(QueryNames.Name, "Only this reminder, and not all failed ones."), Revision);
 
     public static readonly HttpRoute RunReminder = Repair(
         "/v1/reminders/run", "runReminder", "Have a waiting reminder delivered now",

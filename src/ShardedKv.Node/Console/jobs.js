@@ -65,12 +65,12 @@ export const projectionsOf = projections =>
   errorColumn,
 ]));
 
-const queueOf = ({ queue, paused, overdueMs, failedCount, waitingCount, waiting, failed }) => h('div', { key: `queue ${queue}` },
+const queueOf = ({ queue, revision, paused, overdueMs, failedCount, waitingCount, waiting, failed }) => h('div', { key: `queue ${queue}` },
   h('h3', null, visibleName(queue), paused && ' (paused)'),
   overdueMs > overdueMsMax
     && h('p', null, signOf('warning'), ` Its first reminder has been due for ${span(overdueMs)}.`),
   failedCount > 0 && mayUse('write', 'queue', queue)
-    && actions(button('Retry all failed', () => startRepair({ path: 'reminders/retry', values: { queue } }))),
+    && actions(button('Retry all failed', () => startRepair({ path: 'reminders/retry', values: { queue, revision } }))),
   remindersOf(queue, `Failed (${failed.length} of ${failedCount.toLocaleString('en')})`, failed),
   remindersOf(queue, `Waiting (${waiting.length} of ${waitingCount?.toLocaleString('en') ?? 'very many'})`, waiting),
   failed.length + waiting.length === 0 && hint('It has no such reminder.'));

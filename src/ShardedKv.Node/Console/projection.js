@@ -1,7 +1,8 @@
 /** One projection: what stops it, what it has skipped, and its repairs. */
 
 import { read } from './api.js';
-import { mayUse, usualJournal } from './caller.js';
+import { bytesOf } from './bytes.js';
+import { hasRight, mayUse, usualJournal } from './caller.js';
 import { h, show } from './dom.js';
 import { actions, button, choice, column, facts, hint, section, table } from './parts.js';
 import { entityLink, eventOf } from './payload.js';
@@ -47,12 +48,13 @@ const factsOf = (journal, { status, tag, readModelPrefix, version, slices }) => 
   ['Slices', slices],
 ]);
 
-const repairsOf = ({ status, readModelPrefix }, repair) => actions(
-  !status.paused && repair('Pause', 'pause'),
-  (status.paused || status.error) && repair(status.paused ? 'Resume' : 'Try again', 'resume'),
+const repairsOf = ({ status, readModelPrefix, revision }, repair) => actions(
+  !status.paused && repair('Pause', 'pause', { values: { revision } }),
+  (status.paused || status.error) && repair(status.paused ? 'Resume' : 'Try again', 'resume', { values: { revision } }),
   status.warning && repair('Dismiss the warning', 'dismiss-warning', { values: { warning: status.warning } }),
-  repair('Rebuild…', 'rebuild', { title: 'Rebuild this projection?', action: 'Rebuild' }),
-  status.rebuiltPercent < 100 && repair('Cancel the rebuild', 'cancel-rebuild'),
+  (!readModelPrefix || hasRight('write', bytesOf(readModelPrefix)))
+    && repair('Rebuild…', 'rebuild', { title: 'Rebuild this projection?', action: 'Rebuild' }),
+  status.rebuiltPercent < 100 && repair('Cancel the rebuild', 'cancel-rebuild', { values: { revision } }),
   repair('Delete…', 'delete', {
     title: 'Delete this projection?',
     action: 'Delete',

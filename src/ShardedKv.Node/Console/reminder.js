@@ -21,18 +21,18 @@ const readOrNone = values => read('reminder', { ...values, timeout: '3s' })
 export function showReminder(target, query) {
   const values = { queue: query.get('queue') ?? '', name: query.get('name') ?? '' };
   const repair = (words, path, question = {}) => mayUse('write', 'queue', values.queue)
-    && button(words, () => startRepair({ ...question, path: `reminders/${path}`, values }));
+    && button(words, () => startRepair({ values, ...question, path: `reminders/${path}` }));
   show(target,
     h('div', { key: 'head', class: 'title' }, h('h1', null, 'Reminder ', visibleName(values.name)),
       h('a', { href: hashOf('jobs', { prefix: values.queue }) }, 'Queue ', visibleName(values.queue))),
     repairNews(),
     drawRemote(remote('reminder', `${query}`, () => readOrNone(values), refreshMs), 'The reminder',
-      ({ paused, waiting, failed }) => waiting.length + failed.length === 0
+      ({ paused, revision, waiting, failed }) => waiting.length + failed.length === 0
         ? hint('The queue has no such reminder. It may have been delivered or cancelled.')
         : [
           paused && h('p', { key: 'paused', class: 'caution' }, 'Its queue is paused.'),
           actions(
-            failed.length > 0 && repair('Retry', 'retry'),
+            failed.length > 0 && repair('Retry', 'retry', { values: { ...values, revision } }),
             waiting.length > 0 && repair('Run now…', 'run', { title: 'Deliver this reminder now?', action: 'Run now' }),
             repair('Cancel the reminder…', 'cancel', { title: 'Cancel this reminder?', action: 'Delete it' })),
           waiting.map((one, place) => occurrenceOf(`waiting-${place}`, 'Waiting', one)),

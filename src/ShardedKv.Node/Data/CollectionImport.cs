@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -21,23 +19,10 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
     /// <summary>A replacement remembers a fingerprint of each imported ID, which takes about 30 bytes.</summary>
     private const int ReplacedMax = 5_000_000;
 
-    /// <summary>So many values whose unique field is taken are tried again at the end, when it may be free.</summary>
-    private const int DeferredMax = 1_000;
-
-    private const int DeferredBytesMax = 4 << 20;
-
-    private const int DeferredRoundsMax = 20;
-
-    /// <summary>So many values that exchange their unique fields are put in one transaction.</summary>
-    private const int ExchangedMax = 16;
-
-    private const int ExchangedBytesMax = 128 << 10;
-
     private readonly string _mode = call[QueryNames.Mode] ?? RepairRoutes.Add;
+    private readonly ImportedValues _puts = new(call, store, header);
     private readonly HashSet<ulong> _imported = [];
-    private readonly List<ExportedValue> _deferred = [];
-    private readonly Tally _missing = new(), _different = new(), _others = new(), _taken = new(), _mistyped = new();
-    private readonly Tally _repeated = new();
+    private readonly IdTally _missing = new(), _different = new(), _others = new(), _mistyped = new(), _repeated = new();
     private readonly UniqueFields _unique = new();
     private long _values;
     private long _unindexed;
@@ -46,9 +31,6 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
     private ReadOnlyMemory<byte>? _model;
 
     private string? _firstTypeChange;
-
-    /// <summary>A stored value that has the unique field of one that was left out.</summary>
-    private string? _firstOwner;
 
     private bool Replaces => _mode == RepairRoutes.Replace;
 
@@ -72,8 +54,6 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         Task<RepairDocument?> PassAsync(bool writes) => new CollectionImport(call, store, header, writes).RunAsync(export);
     }
 
-    private static ulong FingerprintOf(Key id) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(id.Span));
-
     /// <returns>Null after the first pass of a call that is confirmed.</returns>
     private async Task<RepairDocument?> RunAsync(StagedExport export)
     {
@@ -89,7 +69,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             await TakeAsync(definition, values).ConfigureAwait(false);
         }
 
-        if (_unique.Duplicate is var (index, place, laterId))
+        if (_puts.Overwrites && _unique.Duplicate is var (index, place, laterId))
         {
             var earlier = await export.RecordsAsync().ElementAtAsync((int)place).ConfigureAwait(false);
             throw Refused(
@@ -99,24 +79,26 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
         if (!writes)
         {
-            return call.IsConfirmed ? null : await AskAsync(export.Name, definition, isNew).ConfigureAwait(false);
+            return call.IsConfirmed && call.NumberOf(QueryNames.Revision) is null
+                ? null
+                : await AskAsync(export, definition, isNew).ConfigureAwait(false);
         }
 
         await (Replaces ? DeleteOthersAsync() : Task.CompletedTask).ConfigureAwait(false);
-        await PutDeferredAsync().ConfigureAwait(false);
+        await _puts.PutDeferredAsync().ConfigureAwait(false);
 
-        var written = _missing.Count + (_mode == RepairRoutes.Add ? 0 : _different.Count) - _taken.Count;
+        var written = _missing.Count + (_puts.Overwrites ? _different.Count : 0) - _puts.LeftOut.Count;
         var done = $"Stored {Counted(written, "value")} in {Quoted(store.Name)}"
             + (Replaces ? $", and deleted {_others.Count:n0}. " : ". ");
-        return _taken.Count == 0
+        return _puts.LeftOut.Count == 0
             ? new() { Count = written, Message = (done + Unindexed(definition) + Repeated + Mistyped).TrimEnd() }
-            : throw Refused(
-                $"{done}These were left out, because another value has their unique field: {_taken}. Change or delete "
-                + $"those others, such as {Quoted(_firstOwner!)}, and run this again.");
+            : throw Refused($"{done}These were left out, {_puts.WhyLeftOut}, and run this again.");
     }
 
-    private async Task<RepairDocument> AskAsync(string source, StoredCollection definition, bool isNew)
+    /// <returns>Null if the plan is the one that the caller has confirmed.</returns>
+    private async Task<RepairDocument?> AskAsync(StagedExport export, StoredCollection definition, bool isNew)
     {
+        await _puts.EndForecastAsync(export).ConfigureAwait(false);
         var all = isNew ? 0 : await CollectionRepairs.CountAsync(call, store).ConfigureAwait(false);
         var hasOthers = !(all <= _values - _missing.Count);
         var others = all is null ? "all others" : $"{all - (_values - _missing.Count):n0}";
@@ -130,8 +112,8 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             (hasOthers, others) = (_others.Count > 0, $"{_others}");
         }
 
-        var changes = _mode != RepairRoutes.Add;
-        var summary = $"{source} has {Counted(_values, "value")} for the collection {Quoted(store.Name)}"
+        var changes = _puts.Overwrites;
+        var summary = $"{export.Name} has {Counted(_values, "value")} for the collection {Quoted(store.Name)}"
             + (isNew ? ", which does not exist and is created." : ".")
             + (_missing.Count > 0 ? $"\n- Missing, and added: {_missing}." : "")
             + (_different.Count == 0 ? ""
@@ -140,52 +122,21 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             + (!hasOthers ? ""
                 : Replaces ? $"\n- Only in the store, and deleted for good: {others}."
                 : $"\n- Only in the store, and left unless you choose the mode 'replace': {others}.")
+            + (_puts.LeftOut.Count > 0 ? $"\n- Left out of those, {_puts.WhyLeftOut}." : "")
             + Repeated;
         if (isNew || _missing.Count > 0 || (changes && _different.Count > 0) || (Replaces && hasOthers))
         {
             var note = await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false);
             var later = Replaces ? "Values that the application adds before this has ended are deleted too. " : "";
-            call.Confirm($"{summary}\n{later}{Unindexed(definition)}{note}{Mistyped}");
+
+            // The plan shows which values are written or deleted, so a change of those must be confirmed again.
+            call.Confirm(
+                $"{summary}\n{later}{Unindexed(definition)}{note}{Mistyped}",
+                IdTally.RevisionOf(_missing, changes ? _different : new(), _others));
+            return null;
         }
 
         return new() { Count = 0, Message = $"Nothing needs to be changed. {summary}" };
-    }
-
-    private async Task PutDeferredAsync()
-    {
-        // A value that is put can free the field that an earlier one waits for.
-        var refused = _deferred.ConvertAll(value => (Value: value, Owner: ""));
-        for (var (round, before) = (0, int.MaxValue); round < DeferredRoundsMax && refused.Count < before; round++)
-        {
-            before = refused.Count;
-            var waiting = refused;
-            refused = [];
-            foreach (var (value, _) in waiting)
-            {
-                refused.AddRange(await TryPutAsync(value).ConfigureAwait(false) is { } owner ? [(value, owner)] : []);
-            }
-        }
-
-        // Each value of an exchange waits for another one to give up its field.
-        var exchange = refused.FindAll(one => refused.Exists(other => other.Value.Id == one.Owner));
-        if (_mode != RepairRoutes.Add && exchange.Count is > 1 and <= ExchangedMax
-            && exchange.Sum(one => one.Value.Bytes.Length) <= ExchangedBytesMax
-            && await TryPutAsync([.. exchange.Select(one => one.Value)]).ConfigureAwait(false) is null)
-        {
-            refused.RemoveAll(exchange.Contains);
-        }
-
-        // The first owner is named, and should be one that the file does not change.
-        foreach (var (value, owner) in refused.OrderBy(one => refused.Exists(other => other.Value.Id == one.Owner)))
-        {
-            LeaveOut(value, owner);
-        }
-    }
-
-    private void LeaveOut(ExportedValue value, string owner)
-    {
-        _taken.Add(value.Id);
-        _firstOwner ??= owner;
     }
 
     private string Unindexed(StoredCollection definition) => _unindexed == 0
@@ -250,51 +201,58 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         {
             if (Replaces)
             {
-                _imported.Add(FingerprintOf(id));
+                _imported.Add(IdTally.FingerprintOf(id.Span));
             }
 
             var old = found is null ? default(ReadOnlyMemory<byte>?) : StoredValue.PayloadOf(found.Value);
             if (old?.Span.SequenceEqual(value.Bytes.Span) != true)
             {
                 (old is null ? _missing : _different).Add(value.Id);
-                changed.AddRange(old is null || _mode != RepairRoutes.Add ? [(id, Checked(definition, id, value, old))] : []);
+                changed.AddRange(old is null || _puts.Overwrites ? [(id, Checked(definition, id, value, old))] : []);
             }
         }
 
         await call.ReserveAsync(8L * (_imported.Count + _unique.Count)).ConfigureAwait(false);
         var wanted = await Task.WhenAll(changed.Select(one => WithUniqueFieldsAsync(definition, one.Id, one.Value)))
             .ConfigureAwait(false);
-        _unindexed += wanted.Count(value => FieldsOf(definition, value).Count < definition.Indexes.Length);
-        if (!writes && _mode != RepairRoutes.Add && definition.Indexes.Any(index => index.IsUnique))
+        _unindexed += wanted.Count(value => _puts.FieldsOf(definition, value).Count < definition.Indexes.Length);
+        if (writes)
         {
-            var edited = wanted.ToDictionary(value => value.Id, StringComparer.Ordinal);
-            foreach (var (number, (_, value)) in values.Index())
-            {
-                var known = FieldsOf(definition, edited.GetValueOrDefault(value.Id, value));
-                _unique.Add(_values - values.Count + number, value.Id, known);
-            }
+            await _puts.PutAsync(wanted).ConfigureAwait(false);
         }
-
-        var owners = writes ? await Task.WhenAll(wanted.Select(value => TryPutAsync(value))).ConfigureAwait(false) : [];
-        foreach (var (value, owner) in wanted.Zip(owners).Where(one => one.Second is not null))
+        else if (definition.Indexes.Any(index => index.IsUnique))
         {
-            if (_deferred.Count < DeferredMax && _deferred.Sum(one => one.Bytes.Length) < DeferredBytesMax)
-            {
-                _deferred.Add(value);
-            }
-            else
-            {
-                LeaveOut(value, owner!);
-            }
+            await CheckUniqueFieldsAsync(definition, values, wanted).ConfigureAwait(false);
         }
 
         call.Advance(values.Count);
     }
 
+    /// <param name="wanted">Those of the values that would be put.</param>
+    private async Task CheckUniqueFieldsAsync(
+        StoredCollection definition, List<(Key Id, ExportedValue Value)> values, ExportedValue[] wanted)
+    {
+        var (edited, free) = (wanted.ToDictionary(value => value.Id, StringComparer.Ordinal), wanted.ToHashSet());
+        foreach (var (number, (_, value)) in values.Index())
+        {
+            // The mode 'add' leaves the stored values as they are, whatever their fields are in the file.
+            if ((edited.GetValueOrDefault(value.Id) ?? (_puts.Overwrites ? value : null)) is { } next
+                && !_unique.TryAdd(_values - values.Count + number, next.Id, _puts.FieldsOf(definition, next)))
+            {
+                free.Remove(next);
+                _puts.LeftOut.Add(next.Id);
+            }
+        }
+
+        // A replacement deletes the other values first.
+        await (Replaces ? Task.CompletedTask : _puts.ForecastAsync(definition, wanted.Where(free.Contains)))
+            .ConfigureAwait(false);
+    }
+
     /// <summary>An edited value that the application cannot read would make its lookups fail.</summary>
     private ExportedValue Checked(StoredCollection definition, Key id, ExportedValue value, ReadOnlyMemory<byte>? old)
     {
-        var known = FieldsOf(definition, value);
+        var known = _puts.FieldsOf(definition, value);
         CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
         CollectionWriter.Checked(store, definition, id, value.Bytes, known);
         if (known.Count > 0)
@@ -325,7 +283,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
 
     private async Task<ExportedValue> WithUniqueFieldsAsync(StoredCollection definition, Key id, ExportedValue value)
     {
-        if (CollectionRepairs.UniqueIndexBeyond(FieldsOf(definition, value), definition) is null
+        if (CollectionRepairs.UniqueIndexBeyond(_puts.FieldsOf(definition, value), definition) is null
             || await CollectionRepairs.AskForFieldsAsync(call, store, definition, id, value.Bytes).ConfigureAwait(false)
                 is not { Count: > 0 } known)
         {
@@ -335,58 +293,12 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         return Exports.WithFields(value, known) with { IsIndexedHere = true };
     }
 
-    private List<IndexFields> FieldsOf(StoredCollection definition, ExportedValue value) =>
-        value.Index is not { } computed || computed.Checksum != Exports.ChecksumOf(value, computed.Fields) ? [] :
-        [
-            .. from index in definition.Indexes
-               where value.IsIndexedHere || header.Indexes.Any(one => one?.Name == index.Name && one.Kind == index.Kind)
-               let fields = computed.Fields.GetValueOrDefault(index.Name)
-               where fields?.All(field => field?.Bytes.Length is > 0 and <= FieldEncoding.BytesMax) == true
-               select new IndexFields(index, [.. fields.Select(field => Key.Of(field.Bytes)).Distinct()]),
-        ];
-
-    /// <summary>Puts all of the values, or none.</summary>
-    /// <returns>The ID of another value that has one of their unique fields; null if they were put.</returns>
-    private async Task<string?> TryPutAsync(params ExportedValue[] values)
-    {
-        try
-        {
-            await CollectionRepairs.TransactAsync(store, WriteAsync, call.Cancellation).ConfigureAwait(false);
-            return null;
-        }
-        catch (KvIndexException taken) when (taken.ConflictingId is not null)
-        {
-            return taken.ConflictingId;
-        }
-
-        async Task WriteAsync(CollectionWriter writer, StoredCollection definition, KvTransaction transaction)
-        {
-            // That frees their unique fields for each other.
-            foreach (var value in values.Skip(1))
-            {
-                await writer.DeleteAsync(CollectionPages.IdOf(value.Id)).ConfigureAwait(false);
-            }
-
-            foreach (var value in values)
-            {
-                var (id, known) = (CollectionPages.IdOf(value.Id), FieldsOf(definition, value));
-                CollectionRepairs.CheckPut(store, definition, value.Bytes.Length, known.Count);
-
-                // The application may have put the value since it was compared.
-                if (await writer.ReadAsync(id).ConfigureAwait(false) is null || _mode != RepairRoutes.Add)
-                {
-                    await writer.PutAsync(definition, id, value.Bytes, known).ConfigureAwait(false);
-                }
-            }
-        }
-    }
-
     /// <summary>The IDs of the stored values that the export does not have.</summary>
     private IAsyncEnumerable<Key> OthersAsync()
     {
         var start = new KeyPrefix(store.Keys.Value([]));
         return store.Whole.RowsAsync(new Scan(store.Keys.Values) { Content = ScanContent.Keys }, call.Cancellation)
-            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(FingerprintOf(id)));
+            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(IdTally.FingerprintOf(id.Span)));
     }
 
     private async Task DeleteOthersAsync()
@@ -399,26 +311,5 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
                 .ConfigureAwait(false);
             Array.ForEach(some, id => _others.Add(TextKeys.TextOf(id)));
         }
-    }
-
-    /// <summary>Counts IDs, and names the first few.</summary>
-    private sealed class Tally
-    {
-        private const int NamedMax = 5;
-
-        private readonly List<string> _named = [];
-
-        public long Count { get; private set; }
-
-        public void Add(string id)
-        {
-            if (++Count <= NamedMax)
-            {
-                _named.Add(Quoted(id));
-            }
-        }
-
-        public override string ToString() =>
-            $"{Count:n0} ({string.Join(", ", _named)}{(Count > NamedMax ? ", …" : "")})";
     }
 }

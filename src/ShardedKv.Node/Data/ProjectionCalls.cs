@@ -19,7 +19,11 @@ internal sealed class ProjectionCalls(
     DataCall call, JournalBrowser journal, ProjectionRows rows, StoredProjection stored)
 {
     private readonly ProjectionControl _control =
-        new(rows, journal.Keys, ReadOnlyDictionary<string, StartedProjection>.Empty) { Whole = call.Unchecked };
+        new(rows, journal.Keys, ReadOnlyDictionary<string, StartedProjection>.Empty)
+        {
+            Whole = call.Unchecked,
+            Seen = call.NumberOf(QueryNames.Revision),
+        };
 
     private readonly string _name = $"projection '{rows.Keys.Name}'";
 
@@ -69,6 +73,7 @@ internal sealed class ProjectionCalls(
             Tag = stored.Tag,
             ReadModelPrefix = stored.Row.ReadModelPrefix.Length > 0 ? stored.Row.ReadModelPrefix : null,
             Version = stored.Row.Version,
+            Revision = stored.Revision.Value,
             Slices = stored.Row.Slices,
             Stops = stops.Count == 0 && status.Error is { } error ? [new() { Error = error }] : [.. stops],
             Skipped =

@@ -46,6 +46,8 @@ internal static class ReminderCalls
         var (keys, name) = (call.Queue(), NameIn(call));
         var detail = new ReminderDetailDocument
         {
+            Revision = await call.View.TransactAsync(attempt => RevisionAsync(call, attempt), call.Cancellation)
+                .ConfigureAwait(false),
             Paused = await call.Store.GetAsync(keys.Paused).ConfigureAwait(false) is not null,
             Waiting = await OccurrencesAsync(keys.Waiting).ConfigureAwait(false),
             Failed = await OccurrencesAsync(keys.Failed).ConfigureAwait(false),
@@ -64,28 +66,34 @@ internal static class ReminderCalls
     {
         var (keys, name) = (call.Queue(), call.TextOf(QueryNames.Name) is null ? null : NameIn(call));
         call.BeginStep("retrying");
-        var count = await RetryAsync(call.View, keys, name, call.Cancellation).ConfigureAwait(false);
+        var count = name is null ? await RetryAllAsync(call, keys).ConfigureAwait(false)
+            : await ChangeAsync(call, change => change.RetryAsync()).ConfigureAwait(false) ? 1
+            : 0;
         return count > 0
             ? new() { Count = count, Message = $"{Counted(count, "reminder")} will be delivered again." }
             : throw Missing($"The queue '{call[QueryNames.Queue]}' has no failed "
                 + $"reminder{(name is null ? "" : $" named {Quoted(name)}")}.");
     }
 
-    /// <param name="name">Null for all failed reminders.</param>
     /// <returns>The number of those that had failed.</returns>
-    private static async Task<long> RetryAsync(
-        IKvStore store, ReminderKeys keys, string? name, CancellationToken cancellation)
+    private static async Task<long> RetryAllAsync(DataCall call, ReminderKeys keys)
     {
+        if (call.NumberOf(QueryNames.Revision) is { } seen
+            && await new ReminderRows(call.Store, keys).MeasureAsync(DateTime.UtcNow.Ticks).ConfigureAwait(false)
+                is var (_, _, now, _) && now != seen)
+        {
+            throw Refused(
+                $"Nothing was changed, because the queue has changed meanwhile. It has {Counted(now, "failed reminder")}.");
+        }
+
         var failed = new Scan(KeyRange.Prefix(keys.Failed(""))) { Content = ScanContent.Keys };
-        var names = name is not null
-            ? AsyncEnumerable.Repeat(name, 1)
-            : KvStore.Of(store).RowsAsync(failed, cancellation)
-                .Select(row => ReminderKeys.OwnerOf(keys.NameOfRow(row.Key))).Distinct();
+        var names = call.View.RowsAsync(failed, call.Cancellation)
+            .Select(row => ReminderKeys.OwnerOf(keys.NameOfRow(row.Key))).Distinct();
         var count = 0L;
         await foreach (var some in names.Chunk(ChangesAtOnce).ConfigureAwait(false))
         {
             var changes = some.Select(one =>
-                store.TransactAsync(attempt => new ReminderChange(attempt, keys, one).RetryAsync(), cancellation));
+                call.View.TransactAsync(attempt => new ReminderChange(attempt, keys, one).RetryAsync(), call.Cancellation));
             count += (await Task.WhenAll(changes).ConfigureAwait(false)).Count(isChanged => isChanged);
         }
 
@@ -94,8 +102,6 @@ internal static class ReminderCalls
 
     public static async Task<RepairDocument> RunAsync(DataCall call)
     {
-        var seen = await call.View.TransactAsync(attempt => RevisionAsync(call, attempt), call.Cancellation)
-            .ConfigureAwait(false);
         var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
         var next = detail.Waiting.FirstOrDefault()
             ?? throw Refused($"The reminder {name} has failed, and nothing of it waits. Retry it instead.");
@@ -104,22 +110,20 @@ internal static class ReminderCalls
             next is { Repeats: not null, Failures: 0 } && next.DueAt > DateTimeOffset.UtcNow
                 ? $"The reminder {name} will be delivered {when}, and again at {next.DueAt:u} as planned."
                 : $"The reminder {name}, which is due at {next.DueAt:u}, will be delivered {when} instead.",
-            seen);
+            detail.Revision);
         await ChangeAsync(call, change => change.RunNowAsync(DateTime.UtcNow.Ticks)).ConfigureAwait(false);
         return new() { Count = 1, Message = $"The reminder {name} will be delivered {when}." };
     }
 
     public static async Task<RepairDocument> CancelAsync(DataCall call)
     {
-        var seen = await call.View.TransactAsync(attempt => RevisionAsync(call, attempt), call.Cancellation)
-            .ConfigureAwait(false);
         var (detail, name) = (await ShowAsync(call).ConfigureAwait(false), Quoted(NameIn(call)));
         call.Confirm(
             $"This deletes the reminder {name} with its message. "
             + (detail.Waiting is [var next, ..] ? $"It is due at {next.DueAt:u}. " : "")
             + (detail.Waiting is [{ Repeats: { } repeats }, ..] ? $"It repeats: {repeats}. " : "")
             + (detail.Failed is [] ? "" : $"It has {Counted(detail.Failed.Length, "failed occurrence")}."),
-            seen);
+            detail.Revision);
         return await ChangeAsync(call, change => change.CancelAsync(searches: true)).ConfigureAwait(false)
             ? new() { Count = 1, Message = $"The reminder {name} has been deleted." }
             : throw Missing($"The reminder {name} has just been delivered or cancelled.");
@@ -189,6 +193,7 @@ internal static class ReminderCalls
             Queue = queue,
             OverdueMs = (long)overdue.TotalMilliseconds,
             FailedCount = failed,
+            Revision = failed,
             Paused = isPaused ? true : null,
             WaitingCount = (all as Scanned)?.Count,
             NextOffset = Math.Max(waitingPage.Length, failedPage.Length) > call.Limit ? offset + call.Limit : null,

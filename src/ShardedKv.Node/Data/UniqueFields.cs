@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
 using ShardedKv.Core.Collections;
 
@@ -19,17 +17,19 @@ internal sealed class UniqueFields
     /// </summary>
     public (string Index, long EarlierPlace, string LaterId)? Duplicate { get; private set; }
 
-    public void Add(long place, string id, IEnumerable<IndexFields> known)
+    /// <returns>False if an earlier value has one of its unique fields.</returns>
+    public bool TryAdd(long place, string id, IEnumerable<IndexFields> known)
     {
+        var isFree = true;
         foreach (var (index, fields, _) in known.Where(one => one.Index.IsUnique))
         {
             foreach (var field in fields)
             {
-                var fingerprint = BinaryPrimitives.ReadUInt64BigEndian(
-                    SHA256.HashData([.. Encoding.UTF8.GetBytes(index.Name), 0, .. field.Span]));
+                var fingerprint = IdTally.FingerprintOf([.. Encoding.UTF8.GetBytes(index.Name), 0, .. field.Span]);
                 if (_places.TryGetValue(fingerprint, out var earlier))
                 {
                     Duplicate ??= (index.Name, earlier, id);
+                    isFree = false;
                 }
                 else if (_places.Count < FieldsMax)
                 {
@@ -37,5 +37,7 @@ internal sealed class UniqueFields
                 }
             }
         }
+
+        return isFree;
     }
 }

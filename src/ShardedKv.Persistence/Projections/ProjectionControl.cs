@@ -18,6 +18,9 @@ internal sealed class ProjectionControl(
     /// <summary>The store in which it looks for other projections, whatever the caller's rights are.</summary>
     public StoreCalls Whole { get; init; } = rows.Store;
 
+    /// <summary>A change is refused unless the projection's row still has this revision.</summary>
+    public long? Seen { get; init; }
+
     private KvProjection? Own => started.GetValueOrDefault(_name)?.Definition;
 
     public static async Task<SortedSet<string>> NamesAsync(
@@ -161,10 +164,15 @@ internal sealed class ProjectionControl(
         }
     }
 
+    private StoredProjection AsSeen(StoredProjection stored) => (Seen ?? stored.Revision.Value) == stored.Revision.Value
+        ? stored
+        : throw new InvalidOperationException(
+            $"Nothing was changed, because the projection '{_name}' has changed meanwhile. Look at it again.");
+
     private async Task ChangeAsync(Func<StoredProjection, Task<bool>> tryChange)
     {
         var retries = new RetryLoop(RetryPolicy.Default, rows.Store.Timeout);
-        while (!await tryChange(await FindAsync().ConfigureAwait(false)).ConfigureAwait(false))
+        while (!await tryChange(AsSeen(await FindAsync().ConfigureAwait(false))).ConfigureAwait(false))
         {
             var pause = retries.NextPause()
                 ?? throw new KvPersistenceException($"Other callers keep changing the projection '{_name}'.");

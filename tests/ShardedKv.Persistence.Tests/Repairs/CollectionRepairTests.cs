@@ -97,11 +97,17 @@ public sealed class CollectionRepairTests(RepairedNode node)
         Assert.Contains("same field as '2'", await node.PostAsync(409, put, UserWith("2@x")), StringComparison.Ordinal);
         Assert.Contains("cannot be read as User", await node.PostAsync(409, put, """{"age":"1,5"}"""), StringComparison.Ordinal);
         await users.PutAsync(node.Client, "later", new("later@x", "Rome", 1));
+        const string plan = "collections/import?mode=overwrite";
+        Assert.Matches("Left out .*: 1 \\('4'\\).*such as 'later'", await node.PostAsync(409, plan, Edited("4@x", "later@x")));
+        var twins = Edited("\"id\":\"4\"", "\"id\":\"a\"").Replace("\"id\":\"5\"", "\"id\":\"b\"")
+            .Replace("4@x", "twin@x").Replace("5@x", "twin@x");
+        Assert.Matches("Left out .*: 1 \\('b'\\)", await node.PostAsync(409, "collections/import", twins));
         Assert.Contains("such as 'later'", await node.PostAsync(409, import, Edited("4@x", "later@x")), StringComparison.Ordinal);
         const string replace = "collections/import?mode=replace&confirm=true";
         Assert.Contains("'4' and '5'", await node.PostAsync(409, replace, Edited("4@x", "5@x")), StringComparison.Ordinal);
         Assert.NotNull(await users.GetAsync(node.Client, "later"));
         var exchanged = Edited("6@x", "six@y").Replace("7@x", "6@x").Replace("six@y", "7@x");
+        Assert.DoesNotContain("Left out", await node.PostAsync(409, plan, exchanged), StringComparison.Ordinal);
         await node.PostAsync(200, import, exchanged);
         Assert.Equal("7", await IdsAsync(users, "index=mail&is=6%40x"));
         var chain = exchanged.Replace("3@x", "later@x").Replace("2@x", "3@x");
@@ -139,7 +145,7 @@ public sealed class CollectionRepairTests(RepairedNode node)
 
         var plan = await node.SkvAsync(0, "collection", "restore", "mended", "--dry-run");
         Assert.Matches(
-            "added: 2 .*\n- Different, and left .*: 1 \\('3'\\).\n- Only in the store, and left .*: 1", plan);
+            "added: 2 .*\n- Different, and left .*: 1 \\('3'\\).\n- Only in the store, and left .*: 1.\n- Left out .*'2'", plan);
         Assert.Contains("unique field: 1 ('2')", await node.SkvAsync(3, "collection", "restore", "mended", "--yes"),
             StringComparison.Ordinal);
         Assert.Equal(("1", "3 newer"),

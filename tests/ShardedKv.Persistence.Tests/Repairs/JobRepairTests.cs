@@ -71,7 +71,9 @@ public sealed class JobRepairTests(RepairedNode node)
         await node.SkvAsync(0, "reminder", "run", "mail", "once/a b", "--yes");
         await receiver.Expect("hello");
         await DoubleSpec.UntilAsync(async () => await queue.ListFailedAsync().AnyAsync());
-        await node.SkvAsync(0, "reminder", "retry", "mail");
+        await node.SkvAsync(3, "reminder", "retry", "mail", "--revision", "2");
+        await node.SkvAsync(3, "reminder", "retry", "mail", "--name", "once/a b", "--revision", "1");
+        await node.SkvAsync(0, "reminder", "retry", "mail", "--revision", "1");
         await receiver.Expect("hello");
 
         await node.SkvAsync(1, "reminder", "pause", "post");
