@@ -99,20 +99,17 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
     {
         console.NeedBrowser();
         await OrderAsync(_id);
-        await shop.UntilAsync("POST store/v1/projections/pause?name=sales");
         await using var page = await console.OpenAsync(shop.Store, "#projection?name=sales");
         await page.Page.RouteAsync(Confirmation(), async route =>
         {
-            await shop.UntilAsync("POST store/v1/projections/resume?name=sales");
-            await shop.UntilAsync("POST store/v1/projections/pause?name=sales");
+            await shop.UntilAsync("POST sales/rebuild");
             await route.ContinueAsync();
         });
 
-        await page.Button("Resume").DblClickAsync();
+        await page.Button("Pause").DblClickAsync();
 
         await Expect(page.Main).ToContainTextAsync(Refusal());
-        Assert.Contains("\"paused\":true", await shop.TextAsync("store/v1/projection?name=sales"), StringComparison.Ordinal);
-        await shop.UntilAsync("POST store/v1/projections/resume?name=sales");
+        Assert.DoesNotContain("\"paused\":true", await shop.TextAsync("store/v1/projection?name=sales"), StringComparison.Ordinal);
     }
 
     [SkippableFact]
@@ -279,13 +276,10 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
         var junk = $"store/v1/kv/{Uri.EscapeDataString($"{{sales}}/product/{_id}")}";
         await OrderAsync(_id);
         await shop.UntilAsync("POST sales/rebuild");
-
-        // The projection's row changes once more, when the hidden model has been deleted.
-        await Task.Delay(TimeSpan.FromSeconds(2));
         await shop.UntilAsync($"PUT {junk}", body: "1");
         return await Change.OfAsync(
             await OpenAsync("#projection?name=sales", "Rebuild…"), "Rebuild",
-            () => shop.UntilAsync("POST store/v1/projections/resume?name=sales"), () => shop.TextAsync(junk));
+            () => shop.UntilAsync("POST sales/rebuild"), () => shop.TextAsync(junk));
     }
 
     private async Task<Change> MoveAsync()

@@ -77,6 +77,7 @@ internal static class DataVerbs
                 + (indexes is [] ? "" : $", indexed by {string.Join(", ", indexes.Select(one => one.Name))}"),
         };
         var problem = item.Failed > 0 ? $"{item.Failed} failed"
+            : item is { Kind: "journal", Problem: { } ofJournal } ? MessageText.Cell(ofJournal)
             : item.Problem is not null || indexes.Any(one => !one.Complete || one.Problem is not null)
                 ? "see 'skv collections'"
             : "";

@@ -63,14 +63,15 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         CollectionRepairs.CheckPut(store, definition, bytes: 0, known: definition.Indexes.Length);
         _model = await CollectionRepairs.ModelAsync(call, store).ConfigureAwait(false);
         call.BeginStep(writes ? "importing" : "comparing", header.Count, countsWrites: false);
-        await foreach (var values in export.RecordsAsync(_repeated.Add).Select(ValueOf)
+        await foreach (var values in export.RecordsAsync(id => _repeated.Add(id)).Select(ValueOf)
             .InSteps(() => ValuesAtOnce, one => one.Value.Bytes.Length, call.Cancellation).ConfigureAwait(false))
         {
             await TakeAsync(definition, values).ConfigureAwait(false);
         }
 
-        if (_puts.Overwrites && _unique.Duplicate is var (index, place, laterId))
+        if (_puts.Overwrites && _unique.Duplicate is var (entry, place, laterId))
         {
+            var index = definition.Indexes.First(one => one.Number == StoredValue.NumberOf(entry)).Name;
             var earlier = await export.RecordsAsync().ElementAtAsync((int)place).ConfigureAwait(false);
             throw Refused(
                 $"Nothing was changed, because the values {Quoted(earlier.Value!.Id)} and {Quoted(laterId)} of the file "
@@ -104,9 +105,9 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         var others = all is null ? "all others" : $"{all - (_values - _missing.Count):n0}";
         if (Replaces && !isNew)
         {
-            await foreach (var id in OthersAsync().ConfigureAwait(false))
+            await foreach (var (id, revision) in OthersAsync().ConfigureAwait(false))
             {
-                _others.Add(TextKeys.TextOf(id));
+                _others.Add(TextKeys.TextOf(id), revision);
             }
 
             (hasOthers, others) = (_others.Count > 0, $"{_others}");
@@ -128,8 +129,6 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         {
             var note = await CollectionRepairs.ReadModelNoteAsync(call, store.Name).ConfigureAwait(false);
             var later = Replaces ? "Values that the application adds before this has ended are deleted too. " : "";
-
-            // The plan shows which values are written or deleted, so a change of those must be confirmed again.
             call.Confirm(
                 $"{summary}\n{later}{Unindexed(definition)}{note}{Mistyped}",
                 IdTally.RevisionOf(_missing, changes ? _different : new(), _others));
@@ -196,6 +195,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         List<(Key Id, ExportedValue Value)> changed = [];
+        Dictionary<string, Found> unchanged = [];
         var stored = store.GetManyAsync(values.Select(one => store.Keys.Value(one.Id.Span)), call.Cancellation);
         await foreach (var ((id, value), found) in values.ToAsyncEnumerable().Zip(stored).ConfigureAwait(false))
         {
@@ -207,8 +207,12 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
             var old = found is null ? default(ReadOnlyMemory<byte>?) : StoredValue.PayloadOf(found.Value);
             if (old?.Span.SequenceEqual(value.Bytes.Span) != true)
             {
-                (old is null ? _missing : _different).Add(value.Id);
+                (old is null ? _missing : _different).Add(value.Id, found?.Revision.Value ?? 0);
                 changed.AddRange(old is null || _puts.Overwrites ? [(id, Checked(definition, id, value, old))] : []);
+            }
+            else if (_puts.Overwrites)
+            {
+                unchanged[value.Id] = found!;
             }
         }
 
@@ -222,31 +226,34 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
         else if (definition.Indexes.Any(index => index.IsUnique))
         {
-            await CheckUniqueFieldsAsync(definition, values, wanted).ConfigureAwait(false);
+            await CheckUniqueFieldsAsync(definition, values, wanted, unchanged).ConfigureAwait(false);
         }
 
         call.Advance(values.Count);
     }
 
     /// <param name="wanted">Those of the values that would be put.</param>
+    /// <param name="unchanged">Those that are stored like that. The file need not have their fields.</param>
     private async Task CheckUniqueFieldsAsync(
-        StoredCollection definition, List<(Key Id, ExportedValue Value)> values, ExportedValue[] wanted)
+        StoredCollection definition, List<(Key Id, ExportedValue Value)> values, ExportedValue[] wanted,
+        Dictionary<string, Found> unchanged)
     {
-        var (edited, free) = (wanted.ToDictionary(value => value.Id, StringComparer.Ordinal), wanted.ToHashSet());
-        foreach (var (number, (_, value)) in values.Index())
+        var free = wanted.ToDictionary(value => value.Id, StringComparer.Ordinal);
+        var unique = definition.Indexes.Where(index => index.IsUnique).Select(index => index.Number).ToList();
+        foreach (var (number, id) in values.Select(one => one.Value.Id).Index())
         {
-            // The mode 'add' leaves the stored values as they are, whatever their fields are in the file.
-            if ((edited.GetValueOrDefault(value.Id) ?? (_puts.Overwrites ? value : null)) is { } next
-                && !_unique.TryAdd(_values - values.Count + number, next.Id, _puts.FieldsOf(definition, next)))
+            var entries = free.TryGetValue(id, out var value)
+                ? _puts.UniqueEntriesOf(definition, value)
+                : StoredValue.Decode(unchanged.GetValueOrDefault(id)?.Value)?.Entries
+                    .Where(entry => unique.Contains(StoredValue.NumberOf(entry)));
+            if (!_unique.TryAdd(_values - values.Count + number, id, entries ?? []) && free.Remove(id))
             {
-                free.Remove(next);
-                _puts.LeftOut.Add(next.Id);
+                _puts.LeftOut.Add(id);
             }
         }
 
         // A replacement deletes the other values first.
-        await (Replaces ? Task.CompletedTask : _puts.ForecastAsync(definition, wanted.Where(free.Contains)))
-            .ConfigureAwait(false);
+        await (Replaces ? Task.CompletedTask : _puts.ForecastAsync(definition, free.Values)).ConfigureAwait(false);
     }
 
     /// <summary>An edited value that the application cannot read would make its lookups fail.</summary>
@@ -293,18 +300,19 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         return Exports.WithFields(value, known) with { IsIndexedHere = true };
     }
 
-    /// <summary>The IDs of the stored values that the export does not have.</summary>
-    private IAsyncEnumerable<Key> OthersAsync()
+    /// <summary>The stored values that the export does not have.</summary>
+    private IAsyncEnumerable<(Key Id, long Revision)> OthersAsync()
     {
         var start = new KeyPrefix(store.Keys.Value([]));
         return store.Whole.RowsAsync(new Scan(store.Keys.Values) { Content = ScanContent.Keys }, call.Cancellation)
-            .Select(row => start.Remove(row.Key)).Where(id => !_imported.Contains(IdTally.FingerprintOf(id.Span)));
+            .Select(row => (Id: start.Remove(row.Key), row.Revision.Value))
+            .Where(one => !_imported.Contains(IdTally.FingerprintOf(one.Id.Span)));
     }
 
     private async Task DeleteOthersAsync()
     {
         call.BeginStep("deleting the other values");
-        await foreach (var some in OthersAsync().Chunk(ValuesAtOnce).ConfigureAwait(false))
+        await foreach (var some in OthersAsync().Select(one => one.Id).Chunk(ValuesAtOnce).ConfigureAwait(false))
         {
             await Task.WhenAll(some.Select(id =>
                 CollectionRepairs.TransactAsync(store, (writer, _, _) => writer.DeleteAsync(id), call.Cancellation)))

@@ -89,7 +89,8 @@ internal sealed class DataCall(RequestQuery query, Caller caller, KeyRights need
 
         if (revision is not null && (NumberOf(QueryNames.Revision) ?? revision) != revision)
         {
-            throw Refused($"Nothing was changed, because the plan has changed meanwhile. It is now: {plan.Trim()}");
+            throw Refused(
+                $"Nothing was changed, because its target has changed meanwhile. The plan is now: {plan.Trim()}");
         }
     }
 

@@ -20,14 +20,14 @@ internal sealed class IdTally
     public static ulong FingerprintOf(ReadOnlySpan<byte> bytes) =>
         BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(bytes));
 
-    /// <summary>A number that changes when an ID enters or leaves one of the tallies, or goes from one to another.
+    /// <summary>A number that changes when a value enters or leaves one of the tallies, or gets a new revision.
     /// </summary>
     public static long RevisionOf(params IdTally[] tallies) =>
         (long)(tallies.Aggregate(0UL, (sum, one) => unchecked((sum * 31) + one._checksum)) & RevisionMax);
 
-    public void Add(string id)
+    public void Add(string id, long revision = 0)
     {
-        _checksum = unchecked(_checksum + FingerprintOf(Encoding.UTF8.GetBytes(id)));
+        _checksum = unchecked(_checksum + FingerprintOf(Encoding.UTF8.GetBytes($"{revision} {id}")));
         if (++Count <= NamedMax)
         {
             _named.Add(DataCall.Quoted(id));

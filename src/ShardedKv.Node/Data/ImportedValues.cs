@@ -51,15 +51,18 @@ internal sealed class ImportedValues(DataCall call, CollectionStore store, Colle
                select new IndexFields(index, [.. fields.Select(field => Key.Of(field.Bytes)).Distinct()]),
         ];
 
+    public IEnumerable<Key> UniqueEntriesOf(StoredCollection definition, ExportedValue value) =>
+        from one in FieldsOf(definition, value)
+        where one.Index.IsUnique
+        from field in one.Fields
+        select one.Index.GlobalEntryOf(field.Span, CollectionPages.IdOf(value.Id).Span);
+
     /// <summary>Notes which of the values have a unique field that a stored one has now.</summary>
     public async Task ForecastAsync(StoredCollection definition, IEnumerable<ExportedValue> values)
     {
-        var entries = (from value in values
-                       from one in FieldsOf(definition, value)
-                       where one.Index.IsUnique
-                       from field in one.Fields
-                       let entry = one.Index.GlobalEntryOf(field.Span, CollectionPages.IdOf(value.Id).Span)
-                       select (value.Id, Key: store.Keys.Entry(entry.Span))).ToList();
+        var entries = from value in values
+                      from entry in UniqueEntriesOf(definition, value)
+                      select (value.Id, Key: store.Keys.Entry(entry.Span));
         foreach (var some in entries.Chunk(EntriesAtOnce).TakeWhile(_ => _waiting.Count < WaitingMax))
         {
             var owners = await store.GetManyAsync(some.Select(one => one.Key), call.Cancellation).ToListAsync()
@@ -84,9 +87,15 @@ internal sealed class ImportedValues(DataCall call, CollectionStore store, Colle
             staying.Remove(line.Value!.Id);
         }
 
-        foreach (var (id, owner) in _waiting.Where(one => staying.Contains(one.Owner)).DistinctBy(one => one.Id))
+        // A value that is left out keeps its stored field, for which another one may wait.
+        var (byOwner, leftOut) = (_waiting.ToLookup(one => one.Owner, one => one.Id), new HashSet<string>());
+        for (var owners = new Queue<string>(staying); owners.TryDequeue(out var owner);)
         {
-            LeaveOut(id, owner);
+            foreach (var id in byOwner[owner].Where(leftOut.Add))
+            {
+                LeaveOut(id, owner);
+                owners.Enqueue(id);
+            }
         }
     }
 

@@ -73,7 +73,7 @@ internal sealed class ProjectionCalls(
             Tag = stored.Tag,
             ReadModelPrefix = stored.Row.ReadModelPrefix.Length > 0 ? stored.Row.ReadModelPrefix : null,
             Version = stored.Row.Version,
-            Revision = stored.Revision.Value,
+            Revision = stored.Stamp,
             Slices = stored.Row.Slices,
             Stops = stops.Count == 0 && status.Error is { } error ? [new() { Error = error }] : [.. stops],
             Skipped =
@@ -142,7 +142,7 @@ internal sealed class ProjectionCalls(
             + (await HasLostEventsAsync().ConfigureAwait(false)
                 ? "The journal has deleted or erased events for good, so the result may lack some of what it has now."
                 : ""),
-            stored.Revision.Value);
+            stored.Stamp);
         return await DoneAsync(_control.RebuildAsync(), $"The {_name} is rebuilt as soon as a member runs it.")
             .ConfigureAwait(false);
     }
@@ -167,7 +167,7 @@ internal sealed class ProjectionCalls(
                 : stored.HasBegun ? ". Its read model stays. "
                 : ". It has never run, so the keys under its prefix stay. ")
             + "A member that starts it afterwards begins a new one.",
-            stored.Revision.Value);
+            stored.Stamp);
         call.BeginStep("deleting");
         return await DoneAsync(_control.DeleteAsync(withReadModel), $"The {_name} has been deleted.")
             .ConfigureAwait(false);

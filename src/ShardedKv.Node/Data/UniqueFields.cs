@@ -1,5 +1,4 @@
-using System.Text;
-using ShardedKv.Core.Collections;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Node.Data;
 
@@ -15,26 +14,24 @@ internal sealed class UniqueFields
 
     /// <summary>The first duplicate: the place of the earlier value in the export, and the ID of the later one.
     /// </summary>
-    public (string Index, long EarlierPlace, string LaterId)? Duplicate { get; private set; }
+    public (Key Entry, long EarlierPlace, string LaterId)? Duplicate { get; private set; }
 
-    /// <returns>False if an earlier value has one of its unique fields.</returns>
-    public bool TryAdd(long place, string id, IEnumerable<IndexFields> known)
+    /// <param name="entries">Its global entries in unique indexes.</param>
+    /// <returns>False if an earlier value has one of them.</returns>
+    public bool TryAdd(long place, string id, IEnumerable<Key> entries)
     {
         var isFree = true;
-        foreach (var (index, fields, _) in known.Where(one => one.Index.IsUnique))
+        foreach (var entry in entries)
         {
-            foreach (var field in fields)
+            var fingerprint = IdTally.FingerprintOf(entry.Span);
+            if (_places.TryGetValue(fingerprint, out var earlier))
             {
-                var fingerprint = IdTally.FingerprintOf([.. Encoding.UTF8.GetBytes(index.Name), 0, .. field.Span]);
-                if (_places.TryGetValue(fingerprint, out var earlier))
-                {
-                    Duplicate ??= (index.Name, earlier, id);
-                    isFree = false;
-                }
-                else if (_places.Count < FieldsMax)
-                {
-                    _places[fingerprint] = place;
-                }
+                Duplicate ??= (entry, earlier, id);
+                isFree = false;
+            }
+            else if (_places.Count < FieldsMax)
+            {
+                _places[fingerprint] = place;
             }
         }
 

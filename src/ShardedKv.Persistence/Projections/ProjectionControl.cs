@@ -18,7 +18,7 @@ internal sealed class ProjectionControl(
     /// <summary>The store in which it looks for other projections, whatever the caller's rights are.</summary>
     public StoreCalls Whole { get; init; } = rows.Store;
 
-    /// <summary>A change is refused unless the projection's row still has this revision.</summary>
+    /// <summary>A change is refused unless this is still the <see cref="StoredProjection.Stamp"/>.</summary>
     public long? Seen { get; init; }
 
     private KvProjection? Own => started.GetValueOrDefault(_name)?.Definition;
@@ -164,7 +164,7 @@ internal sealed class ProjectionControl(
         }
     }
 
-    private StoredProjection AsSeen(StoredProjection stored) => (Seen ?? stored.Revision.Value) == stored.Revision.Value
+    private StoredProjection AsSeen(StoredProjection stored) => (Seen ?? stored.Stamp) == stored.Stamp
         ? stored
         : throw new InvalidOperationException(
             $"Nothing was changed, because the projection '{_name}' has changed meanwhile. Look at it again.");

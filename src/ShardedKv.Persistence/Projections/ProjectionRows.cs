@@ -21,6 +21,13 @@ internal sealed record StoredProjection(ProjectionRow Row, Revision Revision)
     public StoredProjection? Next =>
         Row is { Next: { } next, IsCopying: false, HasLeftovers: false } ? new(next, Revision) : null;
 
+    /// <summary>What tools pass as its revision. It changes with a pause, a rebuild and a new version. The row's own
+    /// revision also changes with each step of a rebuild, so nobody could cancel one at the revision that they saw.
+    /// </summary>
+    public long Stamp => (2 * (Newest.BeganAt + Newest.Rebuilds + Newest.Version)) + (Row.IsPaused ? 1 : 0);
+
+    private ProjectionRow Newest => Row.Next ?? Row;
+
     /// <summary>If it has never been allowed to begin, the keys under its prefix are somebody else's.</summary>
     public bool HasBegun => !Row.FoundKeys;
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ShardedKv.Core.Collections;
 
 namespace ShardedKv.Persistence.Tests.Repairs;
@@ -99,6 +100,10 @@ public sealed class CollectionRepairTests(RepairedNode node)
         await users.PutAsync(node.Client, "later", new("later@x", "Rome", 1));
         const string plan = "collections/import?mode=overwrite";
         Assert.Matches("Left out .*: 1 \\('4'\\).*such as 'later'", await node.PostAsync(409, plan, Edited("4@x", "later@x")));
+        var waiting = Edited("4@x", "later@x").Replace("5@x", "4@x");
+        Assert.Matches("Left out .*: 2 \\('4', '5'\\)", await node.PostAsync(409, plan, waiting));
+        var withoutFields = Regex.Replace(Edited("4@x", "5@x"), "(?<=\"checksum\":)[0-9]+", "0");
+        Assert.Contains("'4' and '5'", await node.PostAsync(409, plan, withoutFields), StringComparison.Ordinal);
         var twins = Edited("\"id\":\"4\"", "\"id\":\"a\"").Replace("\"id\":\"5\"", "\"id\":\"b\"")
             .Replace("4@x", "twin@x").Replace("5@x", "twin@x");
         Assert.Matches("Left out .*: 1 \\('b'\\)", await node.PostAsync(409, "collections/import", twins));
@@ -146,6 +151,15 @@ public sealed class CollectionRepairTests(RepairedNode node)
         var plan = await node.SkvAsync(0, "collection", "restore", "mended", "--dry-run");
         Assert.Matches(
             "added: 2 .*\n- Different, and left .*: 1 \\('3'\\).\n- Only in the store, and left .*: 1.\n- Left out .*'2'", plan);
+        const string replace = "collections/restore?collection=mended&mode=replace";
+        foreach (var id in (string[])["3", "newer"])
+        {
+            var seen = await node.PlannedRevisionAsync(replace);
+            await users.PutAsync(node.Client, id, (await users.GetAsync(node.Client, id))! with { Age = 4 });
+            Assert.Contains(
+                "has changed", await node.PostAsync(409, $"{replace}&confirm=true&revision={seen}"), StringComparison.Ordinal);
+        }
+
         Assert.Contains("unique field: 1 ('2')", await node.SkvAsync(3, "collection", "restore", "mended", "--yes"),
             StringComparison.Ordinal);
         Assert.Equal(("1", "3 newer"),

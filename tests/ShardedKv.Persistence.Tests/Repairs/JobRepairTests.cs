@@ -33,7 +33,11 @@ public sealed class JobRepairTests(RepairedNode node)
         Assert.Contains("under the prefix 'count/'", await SkvAsync(0, "rebuild", "--yes"), StringComparison.Ordinal);
         Assert.Equal(3, await CountAsync());
         Assert.Contains("A member still has", await SkvAsync(3, "delete", "--yes"), StringComparison.Ordinal);
-        await SkvAsync(0, "pause");
+        await SkvAsync(0, "rebuild", "--yes");
+        var seen = $"{(await node.GetAsync("projection?name=count&journal=stuck"))["revision"]}";
+        await projections.WaitForRebuildAsync("count", Patience);
+        await SkvAsync(0, "pause", "--revision", seen);
+        Assert.Contains("has changed", await SkvAsync(3, "resume", "--revision", seen), StringComparison.Ordinal);
         Assert.True((await projections.GetStatusAsync("count")).IsPaused);
         await SkvAsync(0, "resume");
         Assert.False((await projections.GetStatusAsync("count")).IsPaused);
