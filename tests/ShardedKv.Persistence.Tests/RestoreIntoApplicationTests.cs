@@ -62,7 +62,8 @@ public sealed class RestoreIntoApplicationTests : RestoreSpec
     {
         await BackUpSourceAsync(async source =>
         {
-            source.HoldsReplayAt = Events / 2;
+            // The first batch must not have the held event, or no progress is stored.
+            source.HoldsReplayAt = KvProjection.BatchSizeMax + 1;
             await source.Node.Store.PutAsync("totals/all", -1);
             await source.Projections.RebuildAsync("totals");
             await DoubleSpec.UntilAsync(
