@@ -275,11 +275,22 @@ public sealed partial class ConfirmedChangeTests(BackedUpCluster console, Runnin
     {
         var junk = $"store/v1/kv/{Uri.EscapeDataString($"{{sales}}/product/{_id}")}";
         await OrderAsync(_id);
-        await shop.UntilAsync("POST sales/rebuild");
-        await shop.UntilAsync($"PUT {junk}", body: "1");
+        await RebuildAndAddJunkAsync();
         return await Change.OfAsync(
-            await OpenAsync("#projection?name=sales", "Rebuild…"), "Rebuild",
-            () => shop.UntilAsync("POST sales/rebuild"), () => shop.TextAsync(junk));
+            await OpenAsync("#projection?name=sales", "Rebuild…"), "Rebuild", RebuildAndAddJunkAsync,
+            () => shop.TextAsync(junk));
+
+        async Task RebuildAndAddJunkAsync()
+        {
+            await shop.UntilAsync("POST sales/rebuild");
+            while ((await shop.TextAsync("store/v1/projection?name=sales"))
+                .Contains("rebuiltPercent", StringComparison.Ordinal))
+            {
+                await Task.Delay(100);
+            }
+
+            await shop.UntilAsync($"PUT {junk}", body: "1");
+        }
     }
 
     private async Task<Change> MoveAsync()
