@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Client;
 
@@ -35,7 +36,9 @@ internal static class ClientTelemetry
     private static async Task<KvAnswer> RecordAsync(string operation, Func<Task<KvAnswer>> send)
     {
         var tags = new TagList { { "db.system.name", "shardedkv" }, { "db.operation.name", operation } };
-        using var span = Source.StartActivity(operation, ActivityKind.Client, default(ActivityContext), tags);
+        using var span = CallSpans.IsUntraced
+            ? null
+            : Source.StartActivity(operation, ActivityKind.Client, default(ActivityContext), tags);
         var began = Stopwatch.GetTimestamp();
         string? error = null;
         try

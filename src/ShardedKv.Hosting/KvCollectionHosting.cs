@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Hosting;
 using ShardedKv.Core.Collections;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Hosting;
 
@@ -70,6 +71,7 @@ public static class KvCollectionHosting
     private static async Task RepeatAsync(
         ILoggingAdapter log, string what, Func<Task<bool>> attempt, CancellationToken stop)
     {
+        CallSpans.EnterBackground();
         while (!stop.IsCancellationRequested)
         {
             var pause = TimeSpan.FromSeconds(1);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Client.Tests;
@@ -90,6 +91,31 @@ public sealed class ClientServicesTests
                 listener.EnableMeasurementEvents(instrument);
             }
         }
+    }
+
+    [Fact]
+    public async Task The_stores_own_work_starts_no_trace()
+    {
+        await using var node = await StoreInProcess.StartAsync(shards: 1);
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        var spans = new ConcurrentQueue<Activity>();
+        using var tracing = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "ShardedKv.Client",
+            Sample = (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(tracing);
+
+        await Task.Run(async () =>
+        {
+            CallSpans.EnterBackground();
+            await client.PutAsync("own", "text");
+        });
+        await client.DeleteAsync("own");
+
+        var ofNode = spans.Where(span => node.Address.Port.Equals(span.GetTagItem("server.port")));
+        Assert.Equal("delete", Assert.Single(ofNode).OperationName);
     }
 
     private sealed class WarningLog : ILogger<KvClient>

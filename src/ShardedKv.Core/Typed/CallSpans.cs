@@ -10,12 +10,22 @@ internal static class CallSpans
 {
     public const string SystemName = "shardedkv";
 
+    private static readonly AsyncLocal<bool> IsInBackground = new();
+
     public static ActivitySource Source { get; } = new("ShardedKv");
 
     /// <summary>The span that this code runs in, as W3C's traceparent; null if nobody follows it.</summary>
     /// <remarks>Background work inherits the span of the call that has started it, which has ended since.</remarks>
     public static string? Current =>
         Source.HasListeners() && Activity.Current is { Recorded: true, IsStopped: false } span ? span.Id : null;
+
+    /// <summary>Whether this is the store's own work, outside any trace. A client then starts none for its requests.
+    /// </summary>
+    public static bool IsUntraced => IsInBackground.Value && Activity.Current is null;
+
+    /// <summary>Makes the rest of the calling async method the store's own work. It outlasts the request that may have
+    /// started it, and is no part of that trace.</summary>
+    public static void EnterBackground() => (Activity.Current, IsInBackground.Value) = (null, true);
 
     /// <summary>Starts a span, and makes it the current one.</summary>
     /// <param name="target">The collection or journal.</param>

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Persistence.Access;
 
@@ -33,8 +33,7 @@ internal sealed class BackgroundWork
         {
             _work = Task.WhenAll(_work, Task.Run(() =>
             {
-                // It outlasts the request that may have started it, and is no part of that trace.
-                Activity.Current = null;
+                CallSpans.EnterBackground();
                 return work(_stop);
             }));
         }

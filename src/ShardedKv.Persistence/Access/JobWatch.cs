@@ -83,6 +83,7 @@ internal sealed class JobWatch
 
     private async Task RunAsync(CancellationToken stop)
     {
+        CallSpans.EnterBackground();
         for (var pause = PauseMin; !stop.IsCancellationRequested;)
         {
             try
