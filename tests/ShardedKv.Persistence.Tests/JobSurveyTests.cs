@@ -56,6 +56,21 @@ public sealed class JobSurveyTests : DoubleSpec
                 .Select(finding => finding.Code);
     }
 
+    [Fact]
+    public async Task A_new_queue_is_found_within_a_minute_although_the_names_are_seldom_listed()
+    {
+        var (calls, survey) = (new StoreCalls(Store, Patience, default), default(JobSurvey));
+        Assert.Equal((0, 0), (await QueuesAsync(0), await QueuesAsync(600)));
+
+        await new KvReminders(System, "new", new() { Store = Store })
+            .SetAsync("a", "b", KvSchedule.After(TimeSpan.FromDays(1)));
+
+        Assert.Equal((0, 1), (await QueuesAsync(659), await QueuesAsync(660)));
+
+        async Task<int> QueuesAsync(int seconds) =>
+            (survey = await JobSurvey.ReadAsync(calls, seconds * TimeSpan.TicksPerSecond, survey)).Queues.Count;
+    }
+
     private async Task<int> RequestsAsync()
     {
         using var patience = new CancellationTokenSource(Patience);

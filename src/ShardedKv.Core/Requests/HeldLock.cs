@@ -38,6 +38,10 @@ public sealed class HeldLock : IAsyncDisposable
     /// <summary>Set before <see cref="Lost"/> is cancelled, if the store has refused a renewal.</summary>
     internal bool WasTakenAway { get; private set; }
 
+    /// <summary>Renews at the same instants as the process's other such locks, so that they share a write to the log.
+    /// That suits a few locks that are held for long. Very many would come as a flood.</summary>
+    internal bool RenewsWithOthers { get; set; }
+
     /// <summary>The fencing token, for <see cref="KvRequest.Holding"/>.</summary>
     public LockToken Token { get; }
 
@@ -99,7 +103,7 @@ public sealed class HeldLock : IAsyncDisposable
                     case LockHeld:
                         // The lock's time runs from when it was asked for, so a slow renewal shortens the pause.
                         _term = new Term(asked, _request.For * 0.9);
-                        pause = (_request.For / 3) - _time.GetElapsedTime(asked);
+                        pause = NextRenewalAfter(asked) - _time.GetElapsedTime(asked);
                         Renewed?.Invoke();
                         break;
                     case { MaySendAgain: true }:
@@ -122,6 +126,12 @@ public sealed class HeldLock : IAsyncDisposable
                 return;
             }
         }
+    }
+
+    private TimeSpan NextRenewalAfter(long asked)
+    {
+        var period = (_request.For / 3).Ticks;
+        return TimeSpan.FromTicks(period - (RenewsWithOthers ? _time.GetElapsedTime(0, asked).Ticks % period : 0));
     }
 
     /// <summary>Ends early if the lock's time runs out, also by a sleep of the machine, which timers do not count.

@@ -33,6 +33,7 @@ internal sealed class JobLoop(string job, ILoggingAdapter log)
         IKvStore store, Key key, Func<CancellationToken, Task> work, CancellationToken stop)
     {
         var held = await store.LockAsync(key, PersistenceKeys.JobLockLifetime, stop).ConfigureAwait(false);
+        held.RenewsWithOthers = true;
         await using var releasing = held.ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
         await work(end.Token).ConfigureAwait(false);

@@ -26,6 +26,10 @@ internal sealed record JobSurvey(
     /// <summary>A repair of a usual entity takes less than this.</summary>
     private static readonly TimeSpan HeldMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>Listing journals and queues reads every shard. So while they stay the same, it is done ever more
+    /// seldom, down to once in this time.</summary>
+    private static readonly TimeSpan ListingPauseMax = TimeSpan.FromMinutes(1);
+
     private static readonly Key Start = Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Stored]);
 
     /// <summary>The entities that a repair holds, each with the time of the first survey that has found it so.</summary>
@@ -37,6 +41,8 @@ internal sealed record JobSurvey(
 
     private long Now { get; init; }
 
+    private Names? Listed { get; init; }
+
     /// <param name="earlier">The last survey, if there was one.</param>
     public static async Task<JobSurvey> ReadAsync(StoreCalls store, long now, JobSurvey? earlier = null)
     {
@@ -44,17 +50,15 @@ internal sealed record JobSurvey(
         Dictionary<(string, string), long> held = [];
         List<QueueFigures> queues = [];
         List<(string, KvProjectionStatus)> projections = [];
-        await foreach (var space in SpacesAsync(store, ReadTier.Eventual).ConfigureAwait(false))
+        var names = await ListAsync(store, now, earlier?.Listed).ConfigureAwait(false);
+        foreach (var queue in names.Queues)
         {
-            if (space == ReminderKeys.Space)
-            {
-                await foreach (var queue in ReminderRows.QueuesAsync(store, "", null).ConfigureAwait(false))
-                {
-                    queues.Add(await new ReminderRows(store, new(queue)).MeasureAsync(now).ConfigureAwait(false));
-                }
-            }
-            else if (JournalSettings.IsName(space)
-                && await JournalBrowser.OpenAsync(store, space).ConfigureAwait(false) is { } journal)
+            queues.Add(await new ReminderRows(store, new(queue)).MeasureAsync(now).ConfigureAwait(false));
+        }
+
+        foreach (var space in names.Journals)
+        {
+            if (await JournalBrowser.OpenAsync(store, space).ConfigureAwait(false) is { } journal)
             {
                 await foreach (var id in OpenRepairs.HeldAsync(store, journal.Keys).ConfigureAwait(false))
                 {
@@ -75,7 +79,7 @@ internal sealed record JobSurvey(
             }
         }
 
-        return new(queues, projections) { Unattended = unattended, Held = held, Now = now };
+        return new(queues, projections) { Unattended = unattended, Held = held, Now = now, Listed = names };
     }
 
     /// <summary>They hold neither errors nor names of reminders or entities, because users without rights on keys can see
@@ -112,6 +116,23 @@ internal sealed record JobSurvey(
             Queues.Where(one => one.IsPaused).Select(one => one.Queue), "'skv reminder resume' lets one go on."),
     ];
 
+    private static async Task<Names> ListAsync(StoreCalls store, long now, Names? earlier)
+    {
+        if (earlier is not null && now >= earlier.ReadAt
+            && now - earlier.ReadAt < Math.Min(earlier.ReadAt - earlier.SameSince, ListingPauseMax.Ticks))
+        {
+            return earlier;
+        }
+
+        var spaces = await SpacesAsync(store, ReadTier.Eventual).ToListAsync().ConfigureAwait(false);
+        var queues = spaces.Contains(ReminderKeys.Space)
+            ? await ReminderRows.QueuesAsync(store, "", null).ToListAsync().ConfigureAwait(false)
+            : [];
+        var journals = spaces.FindAll(JournalSettings.IsName);
+        var isSame = earlier?.Journals.SequenceEqual(journals) == true && earlier.Queues.SequenceEqual(queues);
+        return new(journals, queues, ReadAt: now, SameSince: isSame ? earlier!.SameSince : now);
+    }
+
     private static HealthFinding[] About(
         string code, string severity, string text, IEnumerable<string> names, string remedy)
     {
@@ -139,4 +160,6 @@ internal sealed record JobSurvey(
 
     private IEnumerable<string> NamesOf(Func<KvProjectionStatus, bool> isListed) =>
         Projections.Where(one => isListed(one.Status)).Select(one => $"{one.Journal}/{one.Status.Name}");
+
+    private sealed record Names(List<string> Journals, List<string> Queues, long ReadAt, long SameSince);
 }
