@@ -38,6 +38,12 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 {
     public const string ActorName = "sharded-kv-region";
 
+    /// <summary>With more messages between two ticks, it is not worth looking for deadlines after each.</summary>
+    private const int IdleMessagesMax = 64;
+
+    /// <summary>An idle region leaves out so many ticks, as a quiet replica does by default.</summary>
+    private const int PauseTicks = 7;
+
     private readonly RegionSettings _settings;
     private readonly NodeName _self;
     private readonly NodeClock _clock;
@@ -54,7 +60,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private HostedReplicas _hosted =
         new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
     private SharedLinkMap? _network;
-    private BackupTicks? _backupTicks;
+    private TickTimer? _ticks;
+    private MonotonicTime _pauseEnd;
+    private int _messagesSinceTick;
     private bool _hasAnsweredHttp;
 
     public RegionActor(
@@ -85,9 +93,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.TickInterval, _settings.TickInterval);
         var region = Self;
-        _backupTicks = new BackupTicks(_settings.TickInterval, () => region.Tell(Tick.Instance, ActorRefs.NoSender));
+        _ticks = new(Timers, _settings.TickInterval, Tick.Instance, () => region.Tell(Tick.Backup, ActorRefs.NoSender));
 
         if (_partitionIndex == 0)
         {
@@ -105,7 +112,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        _backupTicks?.Stop();
+        _ticks?.Stop();
         _admission.ReleaseAll();
     }
 
@@ -162,7 +169,6 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 Sender.Tell(TaggedReply.Wrap(oversized.Tag, oversized.Answer));
                 break;
             case Tick:
-                _backupTicks?.TimerHasTicked();
                 _router.Links = _network?.Now ?? _router.Links;
                 _router.Tick(_clock.Now);
                 _admission.Tick(_clock.Now);
@@ -221,6 +227,25 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
         CarryOut();
         _outgoing.SendWhenDue(Self, hasMore: LocalActors.HasMessages(Context) && message is not RegionInbox);
+        PaceTicks(message == Tick.Instance);
+    }
+
+    private void PaceTicks(bool hasTicked)
+    {
+        _messagesSinceTick++;
+        if (hasTicked)
+        {
+            var pause = _settings.TickInterval * PauseTicks;
+            _pauseEnd = new(_clock.Now.Milliseconds + (long)pause.TotalMilliseconds);
+            _ticks!.Ticked(IsIdle() ? pause : null);
+            _messagesSinceTick = 0;
+        }
+        else if (_ticks!.IsPaused && !IsIdle())
+        {
+            _ticks.Resume();
+        }
+
+        bool IsIdle() => _messagesSinceTick <= IdleMessagesMax && _router.IsIdleUntil(_pauseEnd);
     }
 
     private void AcceptAll(RegionInbox inbox)
@@ -421,5 +446,6 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private sealed class Tick : IDeadLetterSuppression
     {
         public static readonly Tick Instance = new();
+        public static readonly Tick Backup = new();
     }
 }

@@ -16,6 +16,7 @@ using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -109,6 +110,11 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _effects.Traces.Received(messages.Traced);
                 foreach (var item in messages.Items)
                 {
+                    if (item is AppendEntries)
+                    {
+                        _ticks!.Heard();
+                    }
+
                     _replica.Receive(item);
                 }
 
@@ -128,9 +134,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
                 break;
             case ReplicaTicks.Tick tick:
-                _ticks!.HandleTick(tick);
+                var count = _ticks!.HandleTick(tick, _replica);
                 _replica.SetLocations(_spec.ReplicaLocations.Nodes);
-                _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
+                _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry, count);
                 _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
                 if (_port!.TakeUse())
                 {
@@ -350,9 +356,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         if (!_stopping)
         {
             _port!.Publish(_replica!.RenewPermit());
-            _effects.Report(_replica);
+            _ticks!.Follow(_replica);
+            _effects.Report(_replica, _ticks.IsPaused);
             _spec.Counters.IsSleeping = _replica.IsResting;
-            _ticks!.SetResting(_replica.IsResting);
         }
     }
 

@@ -166,9 +166,9 @@ internal sealed class ReplicaEffectRunner(
 
     /// <summary>Flushes delayed entries if they may no longer wait, and reports the replica's status. Call after all
     /// effects of an input.</summary>
-    public void Report(GroupReplica<Caller> replica)
+    public void Report(GroupReplica<Caller> replica, bool areTicksPaused)
     {
-        if (!MayApplyLater(replica))
+        if (areTicksPaused || !MayApplyLater(replica))
         {
             _backlog.Flush();
         }

@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 
 /// <summary>Sends a replica its ticks: at the Raft interval while it is awake, more slowly on a crowded node
-/// (<see cref="TickStretch"/>), and seldom while its group sleeps.</summary>
+/// (<see cref="TickStretch"/>), once for each heartbeat while it has little to do (<see cref="QuietTicks"/>), and
+/// seldom while its group sleeps.</summary>
 internal sealed class ReplicaTicks
 {
     private static readonly TimeSpan SleepingInterval = TimeSpan.FromSeconds(10);
@@ -19,61 +21,83 @@ internal sealed class ReplicaTicks
     private readonly ITimerScheduler _timers;
     private readonly ReplicaSpec _spec;
     private readonly IActorRef _replica;
+    private readonly QuietTicks _quiet;
     private int _stretch;
 
     // Null while the group sleeps.
-    private BackupTicks? _backup;
+    private TickTimer? _awake;
 
     public ReplicaTicks(ITimerScheduler timers, ReplicaSpec spec, IActorRef replica)
     {
         (_timers, _spec, _replica) = (timers, spec, replica);
-        SetResting(isResting: false);
+        _quiet = new(spec.Settings.TickInterval, spec.Settings.Raft);
+        _spec.Awake.Add();
+        Start();
     }
+
+    public bool IsPaused => _awake?.IsPaused == true;
 
     private int Stretch => TickStretch.Of(_spec.Awake.Count, Environment.ProcessorCount, _spec.Settings.Raft);
 
+    /// <inheritdoc cref="QuietTicks.Heard"/>
+    public void Heard() => _quiet.Heard(_spec.Clock.Now);
+
     /// <summary>Switches between normal and slow ticks. Call after each input.</summary>
-    public void SetResting(bool isResting)
+    public void Follow(GroupReplica<Caller> replica)
     {
-        if (!isResting && _backup is null)
+        var isResting = replica.IsResting;
+        if (!isResting && _awake is null)
         {
             _spec.Awake.Add();
             Start();
         }
-        else if (isResting && _backup is not null)
+        else if (isResting && _awake is not null)
         {
             // Groups that fell asleep together should not all tick together.
             SleepFor(SleepingInterval * (0.5 + Random.Shared.NextDouble()));
             Stop();
         }
+        else if (_awake is { IsPaused: true })
+        {
+            _quiet.Check(replica.Status, replica.NeedsEveryTick(_quiet.Pause));
+            if (!_quiet.IsPaused)
+            {
+                _awake.Resume();
+            }
+        }
     }
 
-    public void HandleTick(Tick tick)
+    /// <returns>How many of Raft's ticks are due.</returns>
+    public int HandleTick(Tick tick, GroupReplica<Caller> replica)
     {
-        if (tick == Tick.Instance)
-        {
-            _backup?.TimerHasTicked();
-        }
+        var isBusy = tick == Tick.Backup || _awake is null || _stretch > 1 || replica.NeedsEveryTick(_quiet.Pause);
+        var count = _quiet.Tick(replica.Status, isBusy, _spec.Clock.Now);
 
         // Restart the timer only on a tick. A timer that was restarted with each input might never fire.
-        if (_backup is null)
+        if (_awake is null)
         {
             SleepFor(SleepingInterval);
         }
         else if (_stretch != Stretch)
         {
-            _backup.Stop();
+            _awake.Stop();
             Start();
         }
+        else if (tick == Tick.Instance)
+        {
+            _awake.Ticked(_quiet.IsPaused ? _quiet.Pause : null);
+        }
+
+        return count;
     }
 
     public void Stop()
     {
-        if (_backup is not null)
+        if (_awake is not null)
         {
             _spec.Awake.Remove();
-            _backup.Stop();
-            _backup = null;
+            _awake.Stop();
+            _awake = null;
         }
     }
 
@@ -89,9 +113,10 @@ internal sealed class ReplicaTicks
     private void Start()
     {
         _stretch = Stretch;
-        var interval = _spec.Settings.TickInterval * _stretch;
-        _timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, interval);
-        _backup = new BackupTicks(interval, () => _replica.Tell(Tick.Backup, ActorRefs.NoSender));
+        _timers.Cancel(nameof(Tick));
+        _awake = new TickTimer(
+            _timers, _spec.Settings.TickInterval * _stretch, Tick.Instance,
+            () => _replica.Tell(Tick.Backup, ActorRefs.NoSender));
     }
 
     internal sealed class Tick : IDeadLetterSuppression

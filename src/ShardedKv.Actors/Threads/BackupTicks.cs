@@ -15,7 +15,9 @@ internal sealed class BackupTicks
         ReserveThread.Add(this);
     }
 
-    public void TimerHasTicked() => Volatile.Write(ref _timerAt, Environment.TickCount64);
+    /// <param name="pause">By so much the timer's next tick is meant to be late.</param>
+    public void TimerHasTicked(TimeSpan pause = default) =>
+        Volatile.Write(ref _timerAt, Environment.TickCount64 + (long)pause.TotalMilliseconds);
 
     public void TickIfLate(long now)
     {

@@ -68,6 +68,7 @@ internal sealed class GroupReplica<TOrigin>
     private ReadPermit? permit;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
+    private LogTime? nextExpiry;
     private StopCause end = StopCause.Broken;
 
     /// <param name="shards">The state of the group's shards in the store, or null for the meta group.</param>
@@ -128,6 +129,13 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>The number of reads and writes that have no outcome yet.</summary>
     public int Waiting => requests.Waiting + locked.Count + lockedReads.Count + hold.Waiting;
 
+    /// <summary>Whether anything besides Raft may be due within this time; see <see cref="QuietTicks"/>. A few plain
+    /// reads and writes do not count, because messages bring them on.</summary>
+    public bool NeedsEveryTick(TimeSpan time) => !catchUp.IsDone || driver.IsAsleep || !claims.IsEmpty
+        || Waiting > requests.Waiting || heartbeats?.AreLate(now) == true
+        || nextExpiry <= driver.LogTime?.After((long)time.TotalMilliseconds)
+        || cluster is null || sleep.HasWork(cluster, shards, nodes.Disks);
+
     /// <summary>Returns the permit with which other threads may read the store directly. Publish it before each effect
     /// is performed, and after the last one.</summary>
     /// <returns>Null if all reads must go through the replica.</returns>
@@ -159,8 +167,9 @@ internal sealed class GroupReplica<TOrigin>
     /// them.</remarks>
     /// <param name="applied">The log time of the store's newest applied entry.</param>
     /// <param name="firstExpiry">The log time at which the store's next key expires, or null if no key will.</param>
+    /// <param name="count">More than one for the ticks of a pause; see <see cref="QuietTicks"/>.</param>
     /// <returns>False if the tick comes too soon after the last, or <see cref="LateHeartbeats"/> skips it.</returns>
-    public bool Tick(LogTime applied, LogTime? firstExpiry = null)
+    public bool Tick(LogTime applied, LogTime? firstExpiry = null, int count = 1)
     {
         if (heartbeats?.SkipsTick(now) == true && driver.Status is { Role: ReplicaRole.Follower, Leader: not null })
         {
@@ -172,7 +181,7 @@ internal sealed class GroupReplica<TOrigin>
             return false;
         }
 
-        tickedAt = now;
+        (tickedAt, nextExpiry) = (now, firstExpiry);
         if (sleep.Tick(cluster, shards, nodes.Disks, isWaiting: firstExpiry is not null || !catchUp.IsDone)
             is { } maySleep)
         {
@@ -180,7 +189,11 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         driver.AvoidSplitVotes(Links.LongestRoundTrip > options.TickInterval);
-        driver.Tick(now, applied);
+        for (; count > 0; count--)
+        {
+            driver.Tick(now, applied);
+        }
+
         if (firstExpiry is not null && driver is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
         {
             Propose(TimeKeeping.Command());

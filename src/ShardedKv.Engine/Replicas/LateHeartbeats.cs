@@ -32,6 +32,8 @@ internal sealed class LateHeartbeats(long interval)
     /// <summary>The leader has said that it will be silent, so its next heartbeat is not late.</summary>
     public void Paused() => _term = null;
 
+    public bool AreLate(MonotonicTime now) => now.Milliseconds < _lateUntil;
+
     /// <summary>Call once for each tick.</summary>
     /// <returns>True if a follower should leave this tick out.</returns>
     public bool SkipsTick(MonotonicTime now)

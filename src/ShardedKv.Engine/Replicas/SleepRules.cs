@@ -32,9 +32,13 @@ internal sealed class SleepRules(int? groupsMin)
         }
 
         NeedsTicks = cluster is null || cluster.Placements.Count <= groups
-            || shards is null || isWaiting || HasUnfinished || disks.NeedLeadersMoved || IsChanging(shards, cluster);
+            || shards is null || isWaiting || HasWork(cluster, shards, disks);
         return !NeedsTicks;
     }
+
+    /// <summary>Whether the group has something to bring to an end.</summary>
+    public bool HasWork(MetaState cluster, HandOffView? shards, GroupDisks disks) =>
+        HasUnfinished || disks.NeedLeadersMoved || (shards is not null && IsChanging(shards, cluster));
 
     public void NoteClusterChange(MetaState cluster, HandOffView? shards) =>
         NeedsTicks |= groupsMin is not null && shards is not null && IsChanging(shards, cluster);

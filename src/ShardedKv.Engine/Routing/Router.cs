@@ -23,6 +23,9 @@ namespace ShardedKv.Engine.Routing;
 /// </remarks>
 internal sealed class Router<TClient>
 {
+    /// <summary>Even an idle router has a long poll for each watched shard.</summary>
+    private const int IdleRequestsMax = 256;
+
     private readonly RouterOptions _options;
     private readonly RoutingView _routes = new();
     private readonly RequestTable<TClient> _table;
@@ -64,6 +67,12 @@ internal sealed class Router<TClient>
     }
 
     public int Waiting => _table.Count + Watches.Count;
+
+    /// <summary>Whether no request's deadline or retry comes before this time, so that ticks may be left out. The
+    /// probes of watched shards have no exact time.</summary>
+    public bool IsIdleUntil(MonotonicTime time) => Admission.Waiting == 0 && !_caller.Silent.Any
+        && _table.Count <= IdleRequestsMax && !Watches.IsAnyDue(time)
+        && _table.All.All(request => Math.Min(request.Deadline, request.WakeAt) > time.Milliseconds);
 
     public ConfigNumber ConfigurationAt => _routes.Configuration.Number;
 

@@ -87,6 +87,8 @@ internal sealed class WatchTable<TClient>
     /// <inheritdoc cref="ShardFeeds{TClient}.LeaderAnswered"/>
     public void LeaderAnswered(ShardId shard, MonotonicTime now) => _feeds.LeaderAnswered(shard, now);
 
+    public bool IsAnyDue(MonotonicTime time) => _waiting.FirstDue(time) is not null;
+
     public void Tick(MonotonicTime now)
     {
         _tickedAt = now;

@@ -1,0 +1,92 @@
+#!/usr/bin/env bash
+# Measures what the template costs while nothing happens, beside the same application without the store.
+#
+#   tests/benchmarks/idle.sh [SECONDS-TO-MEASURE [SECONDS-TO-SETTLE]]
+#
+# The one with the store has the template's projection, and a queue with a reminder that is due in a day. The other one
+# has Akka.NET's journal in memory. Both have the default settings, and run at the same time: first as one instance
+# each, and then as three. It needs Linux, a Release build of the solution, and the ports 5180 to 5193, 9180 to 9193 and
+# 10180 to 10183.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/../.." && pwd)
+seconds=${1:-60}
+work=$(mktemp -d)
+declare -A running=()
+trap 'kill -9 ${running[*]} 2> /dev/null; wait; rm -rf "$work"' EXIT
+export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+
+# .NET compiles a method again after 30 calls, and once more after the next 30. An idle process makes them slowly.
+settling_seconds=${2:-300}
+
+source "$root/tests/packages/feed.sh"
+dotnet pack -c Release --no-build -v q -o "$work/feed" "$root/src/Packages.slnf"
+mkdir "$work/home"
+export NUGET_PACKAGES=$work/packages DOTNET_CLI_HOME=$work/home HOME=$work/home
+cd "$work"
+dotnet new install ShardedKv.Templates > /dev/null
+for kind in with without; do dotnet new sharded-kv -n app -o $kind > /dev/null; done
+
+sed -i -f - with/Program.cs <<'END'
+s/^    \.WithShardRegionNearStore.*[^;]);$/&\n/
+s/));\n$/)\n    .WithReminders<CartActor>("carts"));/
+/^await app.RunAsync/i app.MapPut("/reminder", (Akka.Actor.ActorSystem system) => KvReminders.Get(system, "carts")\
+    .SetAsync("check", new GetCart("1"), KvSchedule.After(TimeSpan.FromDays(1))));
+END
+sed -i -f - without/Program.cs <<'END'
+/^    \.With\(ShardedKv\|Cart\)\|MapShardedKv/d
+s/\.WithShardRegionNearStore\(.*\)CartActor.Messages/.WithShardRegion\1Akka.Cluster.Sharding.HashCodeMessageExtractor\
+    .Create(64, message => (message as CartCommand)?.CartId), new()/
+s/AddShardedKvStore()/AddSingleton<ShardedKv.KvStore>(_ => throw new NotSupportedException())/
+END
+sed -i '/CartLines.WaitForAsync/d' without/Carts/CartRoutes.cs
+for kind in with without; do
+  dotnet build $kind/app.csproj -c Release -o $kind/out > build.log 2>&1 || { cat build.log >&2; exit 1; }
+done
+
+start() { # KIND BASE-OF-PORTS NUMBER...
+  local kind=$1 base=$2 number seeds=()
+  shift 2
+  for number; do seeds+=("--Cluster:SeedNodes:$number=akka.tcp://app@127.0.0.1:$((9000 + base + number))"); done
+  for number; do
+    "$kind/out/app" --Environment=Production --Urls="http://127.0.0.1:$((5000 + base + number))" "${seeds[@]}" \
+      --Remote:HostName=127.0.0.1 --Remote:Port=$((9000 + base + number)) --Store:Bootstrap:Total=$# \
+      --Store:NodeName="n$number" --Store:DataDirectory="$work/data/$number" > "$kind-$number.log" 2>&1 &
+    running[$kind]+=" $!"
+  done
+}
+
+put() { curl -fsS -o /dev/null -X PUT --retry 60 --retry-delay 1 --retry-all-errors "http://127.0.0.1:$1" 2> /dev/null; }
+
+# Prints the clock ticks of processor time that these processes have used, and how often their threads have woken.
+usage() { # PID...
+  for pid; do
+    echo "$(cut -d ' ' -f 14,15 "/proc/$pid/stat") 0"
+    sed -n 's/^voluntary_ctxt_switches:/0 0/p' "/proc/$pid"/task/*/status
+  done | awk '{ ticks += $1 + $2; wakes += $3 } END { print ticks, wakes }'
+}
+
+measure() { # NUMBER...
+  start with 180 "$@"
+  start without 190 "$@"
+  for number; do
+    for cart in $(seq 10); do
+      for base in 5180 5190; do put "$((base + number))/carts/$cart/items/item-$number"; done
+    done
+  done
+  put "$((5180 + $1))/reminder"
+  sleep $settling_seconds
+  before="$(usage ${running[with]}) $(usage ${running[without]})"
+  sleep "$seconds"
+  echo "$before $(usage ${running[with]}) $(usage ${running[without]})" | awk -v count=$# -v time="$seconds" -v hertz="$(getconf CLK_TCK)" '
+    function share(column) { return 100 * ($(column + 4) - $column) / hertz / time / count }
+    function wakes(column) { return ($(column + 4) - $column) / time / count }
+    { printf "| %d | %.1f %% | %.1f %% | %.1f %% | %d | %d |\n", count, share(1), share(3), share(1) - share(3), wakes(2), wakes(4) }'
+  kill -9 ${running[*]}
+  wait 2> /dev/null
+  running=()
+}
+
+echo "| Instances | Of a core, with the store | Without | Difference | Wake-ups a second, with | Without |"
+echo "|---|---|---|---|---|---|"
+measure 0
+measure 1 2 3
