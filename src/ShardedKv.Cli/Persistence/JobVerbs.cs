@@ -167,9 +167,9 @@ internal static class JobVerbs
         ? "No waiting or failed reminders were found in the queues that you may read." + Environment.NewLine
         : string.Join(Environment.NewLine, all.Queues.Select(queue =>
             $"Queue {MessageText.Cell(queue.Queue)}: {queue.FailedCount} failed, "
-            + (queue.WaitingCount is { } waiting ? $"{waiting} waiting, " : "")
             + (queue.Paused == true ? "paused"
                 : queue.OverdueMs > 0 ? $"overdue by {Cells.Time(queue.OverdueMs)}" : "none overdue")
+            + (queue.WaitingCount is { } waiting ? $", {waiting} waiting" : "")
             + Environment.NewLine
             + TextTable.Of(
                 ["REMINDER", "STATE", "DUE", "REPEATS", "FAILURES", "LAST ERROR"],

@@ -77,9 +77,6 @@ internal sealed class ReminderDocument
 [Document("ReminderDetail", "The occurrences of one reminder.")]
 internal sealed class ReminderDetailDocument
 {
-    [Field("Pass this to a repair, to change nothing newer.")]
-    public long? Revision { get; set; }
-
     [Field("True while its queue is paused.")]
     [JsonRequired]
     public bool Paused { get; set; }
@@ -91,6 +88,9 @@ internal sealed class ReminderDetailDocument
     [Field("The occurrences that have used up their attempts.")]
     [JsonRequired]
     public ReminderDocument[] Failed { get; set; } = [];
+
+    [Field("Pass this to a repair, to change nothing newer.")]
+    public long? Revision { get; set; }
 }
 
 [Document("Projections", "One page of a journal's projections, by name.")]
