@@ -125,7 +125,8 @@ internal sealed class RepairClient(KvClientOptions connection, TimeSpan patience
             {
                 for (var shown = 0L; line.Step == step; line = await NextAsync().ConfigureAwait(false))
                 {
-                    meter?.Remark(step);
+                    meter?.Remark(line.Total is { } total ? $"{step}: {line.Done ?? 0:n0} of {total:n0} rows" : step);
+                    meter?.Add(0);
                     own?.Add((line.Done ?? 0) - shown);
                     shown = line.Done ?? 0;
                 }

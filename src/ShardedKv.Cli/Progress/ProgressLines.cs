@@ -12,7 +12,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
     {
         var meter = new Meter(console, time, what, total, unit);
         await work(meter).ConfigureAwait(false);
-        meter.Show();
+        meter.Show(isOver: true);
     }
 
     private sealed class Meter(TextWriter console, TimeProvider time, string what, long total, string unit) : IMeter
@@ -35,7 +35,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
                 _recent.Add(done, Now);
                 if (time.GetElapsedTime(_shown) >= Pause)
                 {
-                    Show();
+                    Show(isOver: false);
                 }
             }
         }
@@ -56,7 +56,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
             }
         }
 
-        public void Show()
+        public void Show(bool isOver)
         {
             lock (_gate)
             {
@@ -65,7 +65,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
                 var progress = Amount.Progress(_done, _total, _remark is null ? _recent.PerSecond(Now) : null, unit);
                 var line = (_done, _total) switch
                 {
-                    (0, 0) when _remark is not null => $"{what}: nothing yet",
+                    (0, 0) when !isOver || _remark is not null => $"{what}: nothing yet",
                     (0, 0) => $"{what}: nothing to do",
                     _ when rate < 1 => $"{what}: {progress}",
                     _ => $"{what}: {progress} ({Amount.Of(rate, unit)}/s)",

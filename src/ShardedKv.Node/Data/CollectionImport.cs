@@ -217,8 +217,7 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         }
 
         await call.ReserveAsync(8L * (_imported.Count + _unique.Count)).ConfigureAwait(false);
-        var wanted = await Task.WhenAll(changed.Select(one => WithUniqueFieldsAsync(definition, one.Id, one.Value)))
-            .ConfigureAwait(false);
+        var wanted = await WithUniqueFieldsAsync(definition, changed).ConfigureAwait(false);
         _unindexed += wanted.Count(value => _puts.FieldsOf(definition, value).Count < definition.Indexes.Length);
         if (writes)
         {
@@ -288,16 +287,22 @@ internal sealed class CollectionImport(DataCall call, CollectionStore store, Col
         return value;
     }
 
-    private async Task<ExportedValue> WithUniqueFieldsAsync(StoredCollection definition, Key id, ExportedValue value)
+    private async Task<ExportedValue[]> WithUniqueFieldsAsync(
+        StoredCollection definition, List<(Key Id, ExportedValue Value)> values)
     {
-        if (CollectionRepairs.UniqueIndexBeyond(_puts.FieldsOf(definition, value), definition) is null
-            || await CollectionRepairs.AskForFieldsAsync(call, store, definition, id, value.Bytes).ConfigureAwait(false)
-                is not { Count: > 0 } known)
+        ExportedValue[] complete = [.. values.Select(one => one.Value)];
+        var lacking = values.Index().Where(one =>
+            CollectionRepairs.UniqueIndexBeyond(_puts.FieldsOf(definition, one.Item.Value), definition) is not null)
+            .ToList();
+        var fields = await CollectionRepairs.AskForFieldsAsync(
+            call, store, definition, [.. lacking.Select(one => (one.Item.Id, one.Item.Value.Bytes))])
+            .ConfigureAwait(false);
+        foreach (var ((place, _), known) in lacking.Zip(fields).Where(one => one.Second.Count > 0))
         {
-            return value;
+            complete[place] = Exports.WithFields(complete[place], known) with { IsIndexedHere = true };
         }
 
-        return Exports.WithFields(value, known) with { IsIndexedHere = true };
+        return complete;
     }
 
     /// <summary>The stored values that the export does not have.</summary>

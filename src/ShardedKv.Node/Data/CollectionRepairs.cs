@@ -37,7 +37,7 @@ internal static class CollectionRepairs
             return new() { Count = 0, Message = $"Nothing was changed, because {named} is like that already." };
         }
 
-        var known = await AskForFieldsAsync(call, store, definition, id, payload).ConfigureAwait(false);
+        var known = (await AskForFieldsAsync(call, store, definition, (id, payload)).ConfigureAwait(false))[0];
         var later = known.Count < definition.Indexes.Length ? WhenIndexed(definition) : "";
         call.Confirm(
             $"This {(before is null ? "adds" : "replaces")} {named}. {later}{(later.Length > 0 ? LookupsMayFail : "")}"
@@ -47,7 +47,7 @@ internal static class CollectionRepairs
         {
             var fields = current.Version == definition.Version
                 ? known
-                : await AskForFieldsAsync(call, store, current, id, payload).ConfigureAwait(false);
+                : (await AskForFieldsAsync(call, store, current, (id, payload)).ConfigureAwait(false))[0];
             CheckPut(store, current, payload.Length, known: 0);
             await writer.PutAsync(current, id, payload, fields).ConfigureAwait(false);
         }).ConfigureAwait(false);
@@ -142,26 +142,33 @@ internal static class CollectionRepairs
         }
     }
 
-    /// <summary>Has the running application compute a value's fields, if one of them must be unique.</summary>
-    /// <returns>Empty if the value is to be indexed later.</returns>
-    public static async Task<List<IndexFields>> AskForFieldsAsync(
-        DataCall call, CollectionStore store, StoredCollection definition, Key id, ReadOnlyMemory<byte> payload)
+    /// <summary>Has the running application compute the values' fields, if one of them must be unique.</summary>
+    /// <returns>A list for each value, which is empty if that is to be indexed later.</returns>
+    public static async Task<List<List<IndexFields>>> AskForFieldsAsync(
+        DataCall call, CollectionStore store, StoredCollection definition,
+        params (Key Id, ReadOnlyMemory<byte> Payload)[] values)
     {
         if (!definition.Indexes.Any(index => index.IsUnique) || call.IsTrue(QueryNames.SkipUniqueCheck)
             || await store.IsBelowLookupsAsync(call.Cancellation).ConfigureAwait(false))
         {
-            return [];
+            return [.. values.Select(_ => new List<IndexFields>())];
         }
 
         // The caller has its rights on the collection, and the question is outside of that.
         var known = await new FieldRequests(new(call.Unchecked.Store, store.Keys))
-            .AskAsync(definition, id, payload, call.Cancellation).ConfigureAwait(false);
-        return UniqueIndexBeyond(known ?? [], definition) is { } index
-            ? throw Refused(
-                $"The index '{index.Name}' of {Quoted(store.Name)} is unique, and no running application has told the "
-                + $"field of {Quoted(TextKeys.TextOf(id))}. Start one that registers the collection, and try again. To "
-                + $"risk a repeated field instead, give skv the option --{QueryNames.SkipUniqueCheck}.")
-            : known!;
+            .AskAsync(definition, values, call.Cancellation).ConfigureAwait(false);
+        foreach (var (place, (id, _)) in values.Index())
+        {
+            if (UniqueIndexBeyond(known.ElementAtOrDefault(place) ?? [], definition) is { } index)
+            {
+                throw Refused(
+                    $"The index '{index.Name}' of {Quoted(store.Name)} is unique, and no running application has told "
+                    + $"the field of {Quoted(TextKeys.TextOf(id))}. Start one that registers the collection, and try "
+                    + $"again. To risk a repeated field instead, give skv the option --{QueryNames.SkipUniqueCheck}.");
+            }
+        }
+
+        return known;
     }
 
     public static StoredIndex? UniqueIndexBeyond(List<IndexFields> known, StoredCollection definition) =>

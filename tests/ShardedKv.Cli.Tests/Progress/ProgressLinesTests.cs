@@ -45,6 +45,19 @@ public sealed class ProgressLinesTests
     }
 
     [Fact]
+    public async Task Work_that_waits_does_not_say_that_there_is_nothing_to_do()
+    {
+        await new ProgressLines(_console, _clock).RunAsync("working", 0, "rows", meter =>
+        {
+            _clock.Seconds = 2;
+            meter.Add(0);
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(["working: nothing yet", "working: nothing to do"], Lines());
+    }
+
+    [Fact]
     public async Task Work_that_fails_shows_no_end()
     {
         await Assert.ThrowsAsync<IOException>(() => new ProgressLines(_console, _clock).RunAsync(

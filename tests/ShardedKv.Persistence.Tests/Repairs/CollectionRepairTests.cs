@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using ShardedKv.Core.Collections;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Persistence.Tests.Repairs;
 
@@ -135,6 +137,30 @@ public sealed class CollectionRepairTests(RepairedNode node)
         string Edited(string before, string after) => export.Replace(before, after, StringComparison.Ordinal);
 
         static string UserWith(string mail) => $$"""{"mail":"{{mail}}","town":"Oslo","age":1}""";
+    }
+
+    [Fact]
+    public async Task Each_of_more_values_than_one_question_takes_gets_its_own_unique_field()
+    {
+        var users = await FillAsync("many", node.Client);
+        var store = users.In(node.Client);
+        var definition = (await store.ReadDefinitionAsync(default))!;
+        using var stop = new CancellationTokenSource();
+        var application = new FieldRequests(store).AnswerAsync(users, stop.Token);
+        await Task.Delay(500);
+        (Key, ReadOnlyMemory<byte>)[] values = [.. Enumerable.Range(0, 100).Select(number => (
+            Key.FromText($"new-{number}"),
+            (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(
+                $$"""{"mail":"{{number}}@y","town":"Oslo","age":1,"note":"{{new string('x', 20_000)}}"}""")))];
+
+        var known = await new FieldRequests(store).AskAsync(definition, values, default);
+
+        Assert.Equal(values.Length, known.Count);
+        Assert.All(known.Index(), one => Assert.Equal(
+            Key.Of(FieldEncoding.Encode($"{one.Index}@y")),
+            one.Item.Single(fields => fields.Index.IsUnique).Fields.Single()));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => application);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
+using Part = System.ReadOnlyMemory<byte>[][];
 
 namespace ShardedKv.Core.Collections;
 
@@ -14,6 +15,9 @@ internal sealed class FieldRequests(CollectionStore store)
     /// <summary>How long a repair waits for an answer.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>A question or an answer is larger only if it is about a single value.</summary>
+    private const int RowBytesMax = 256 << 10;
+
     private const byte Question = (byte)'q';
     private const byte Fields = (byte)'f';
     private const byte Failure = (byte)'e';
@@ -23,35 +27,36 @@ internal sealed class FieldRequests(CollectionStore store)
     private readonly Key _start = Key.Of((byte[])
         [.. ReservedKeys.Prefix, PersistenceKeys.Watchable, .. ".q{fields}"u8, .. store.Keys.Name.Span, CollectionKeys.NameEnd]);
 
-    /// <returns>The fields in those of the definition's indexes that the program has; null if none has answered.
-    /// </returns>
-    /// <exception cref="KvValueException">The program cannot read the value, or cannot compute a field.</exception>
-    public async Task<List<IndexFields>?> AskAsync(
-        StoredCollection definition, Key id, ReadOnlyMemory<byte> payload, CancellationToken cancellation)
+    /// <returns>For each value, its fields in those of the definition's indexes that the program has. The list ends
+    /// early if no program answers.</returns>
+    /// <exception cref="KvValueException">The program cannot read a value, or cannot compute a field.</exception>
+    public async Task<List<List<IndexFields>>> AskAsync(
+        StoredCollection definition, IReadOnlyList<(Key Id, ReadOnlyMemory<byte> Payload)> values,
+        CancellationToken cancellation)
     {
-        var key = Key.Of((byte[])[.. _start.Span, .. Guid.NewGuid().ToByteArray()]);
-        await WriteAsync([], key, Encode(Question, [[id.Memory, payload]]), cancellation).ConfigureAwait(false);
-        Found? row = null;
-        for (var polls = new RetryLoop(Polls, Patience); row is null or { Value.Span: [Question, ..] };)
+        List<List<IndexFields>> known = [];
+        while (known.Count < values.Count)
         {
-            if (polls.NextPause() is not { } pause)
+            var question = Encode(
+                Question, values.Skip(known.Count).Select(Part (one) => [[one.Id.Memory, one.Payload]]));
+            if (await ExchangeAsync(question, cancellation).ConfigureAwait(false) is not { } answer)
             {
-                return null;
+                break;
             }
 
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            row = await store.Whole.ReadAsync(key, cancellation).ConfigureAwait(false);
+            var parts = Decode(answer);
+            known.AddRange(answer.Span[0] == Failure
+                ? throw new KvValueException(TextOf(parts[0][0][0]))
+                : parts.Select(List<IndexFields> (lists) =>
+                [
+                    .. from index in definition.Indexes
+                       from list in lists
+                       where TextOf(list[0]) == index.Name && TextOf(list[1]) == index.Kind
+                       select new IndexFields(index, [.. list.Skip(2).Select(field => Key.Of(field))]),
+                ]));
         }
 
-        await store.Whole.SendAsync(new Transaction([], [new Delete(key)], []), cancellation).ConfigureAwait(false);
-        var lists = Decode(row.Value);
-        return row.Value.Span[0] == Failure ? throw new KvValueException(TextOf(lists[0][0])) :
-        [
-            .. from index in definition.Indexes
-               from list in lists
-               where TextOf(list[0]) == index.Name && TextOf(list[1]) == index.Kind
-               select new IndexFields(index, [.. list.Skip(2).Select(field => Key.Of(field))]),
-        ];
+        return known;
     }
 
     /// <summary>Answers the questions about a collection until it is cancelled or fails.</summary>
@@ -72,56 +77,91 @@ internal sealed class FieldRequests(CollectionStore store)
 
         byte[] AnswerTo(ReadOnlyMemory<byte> question)
         {
-            var asked = Decode(question)[0];
             try
             {
-                var id = Key.Of(asked[0]);
-                var known = collection.Compute(store, id, own.ValueOf(id, asked[1], []), [.. own.Indexes]);
-                CollectionWriter.Checked(store, own, id, asked[1], known);
-                return Encode(Fields, known.Select(ReadOnlyMemory<byte>[] (one) =>
-                    [BytesOf(one.Index.Name), BytesOf(one.Index.Kind), .. one.Fields.Select(field => field.Memory)]));
+                return Encode(Fields, Decode(question).Select(part => FieldsOf(Key.Of(part[0][0]), part[0][1])));
             }
             catch (KvException failure)
             {
-                return Encode(Failure, [[BytesOf(failure.Message)]]);
+                return Encode(Failure, [[[BytesOf(failure.Message)]]]);
             }
         }
+
+        Part FieldsOf(Key id, ReadOnlyMemory<byte> payload)
+        {
+            var known = collection.Compute(store, id, own.ValueOf(id, payload, []), [.. own.Indexes]);
+            CollectionWriter.Checked(store, own, id, payload, known);
+            return [.. known.Select(ReadOnlyMemory<byte>[] (one) =>
+                [BytesOf(one.Index.Name), BytesOf(one.Index.Kind), .. one.Fields.Select(field => field.Memory)])];
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>?> ExchangeAsync(byte[] question, CancellationToken cancellation)
+    {
+        var key = Key.Of((byte[])[.. _start.Span, .. Guid.NewGuid().ToByteArray()]);
+        await WriteAsync([], key, question, cancellation).ConfigureAwait(false);
+        Found? row = null;
+        for (var polls = new RetryLoop(Polls, Patience); row is null or { Value.Span: [Question, ..] };)
+        {
+            if (polls.NextPause() is not { } pause)
+            {
+                return null;
+            }
+
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+            row = await store.Whole.ReadAsync(key, cancellation).ConfigureAwait(false);
+        }
+
+        await store.Whole.SendAsync(new Transaction([], [new Delete(key)], []), cancellation).ConfigureAwait(false);
+        return row.Value;
     }
 
     private static byte[] BytesOf(string text) => Encoding.UTF8.GetBytes(text);
 
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
-    /// <summary>A row is its kind, followed by lists of byte strings.</summary>
-    private static byte[] Encode(byte kind, IEnumerable<ReadOnlyMemory<byte>[]> lists)
+    /// <summary>A row is its kind, followed by a part for each of the first values.</summary>
+    private static byte[] Encode(byte kind, IEnumerable<Part> parts)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         writer.Write(kind);
-        foreach (var list in lists)
+        foreach (var part in parts)
         {
-            writer.Write7BitEncodedInt(list.Length);
-            foreach (var item in list)
+            var start = bytes.Length;
+            writer.Write7BitEncodedInt(part.Length);
+            foreach (var list in part)
             {
-                writer.Write7BitEncodedInt(item.Length);
-                writer.Write(item.Span);
+                writer.Write7BitEncodedInt(list.Length);
+                foreach (var item in list)
+                {
+                    writer.Write7BitEncodedInt(item.Length);
+                    writer.Write(item.Span);
+                }
+            }
+
+            if (bytes.Length > RowBytesMax && start > sizeof(byte))
+            {
+                bytes.SetLength(start);
+                break;
             }
         }
 
         return bytes.ToArray();
     }
 
-    private static List<byte[][]> Decode(ReadOnlyMemory<byte> row)
+    private static List<Part> Decode(ReadOnlyMemory<byte> row)
     {
         using var reader = new BinaryReader(new MemoryStream(row[1..].ToArray()));
-        List<byte[][]> lists = [];
+        List<Part> parts = [];
         while (reader.BaseStream.Position < reader.BaseStream.Length)
         {
-            lists.Add(
-                [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadBytes(reader.Read7BitEncodedInt()))]);
+            parts.Add(Many(() => Many(ReadOnlyMemory<byte> () => reader.ReadBytes(reader.Read7BitEncodedInt()))));
         }
 
-        return lists;
+        return parts;
+
+        T[] Many<T>(Func<T> read) => [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => read())];
     }
 
     private async Task WriteAsync(Compare[] comparisons, Key key, byte[] row, CancellationToken cancellation) =>
