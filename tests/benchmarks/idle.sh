@@ -4,8 +4,8 @@
 #   tests/benchmarks/idle.sh [SECONDS-TO-MEASURE [SECONDS-TO-SETTLE]]
 #
 # The one with the store has the template's projection, and a queue with a reminder that is due in a day. The other one
-# has Akka.NET's journal in memory. Both have the default settings, and run at the same time: first as one instance
-# each, and then as three. It needs Linux, a Release build of the solution, and the ports 5180 to 5193, 9180 to 9193 and
+# has Akka.NET's journal in memory. Both have the default settings, and run at the same time, as one instance
+# and as three. It needs Linux, a Release build of the solution, and the ports 5180 to 5193, 9180 to 9193 and
 # 10180 to 10183.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -51,7 +51,7 @@ start() { # KIND BASE-OF-PORTS NUMBER...
     "$kind/out/app" --Environment=Production --Urls="http://127.0.0.1:$((5000 + base + number))" "${seeds[@]}" \
       --Remote:HostName=127.0.0.1 --Remote:Port=$((9000 + base + number)) --Store:Bootstrap:Total=$# \
       --Store:NodeName="n$number" --Store:DataDirectory="$work/data/$number" > "$kind-$number.log" 2>&1 &
-    running[$kind]+=" $!"
+    running[$kind-$#]+=" $!"
   done
 }
 
@@ -65,7 +65,7 @@ usage() { # PID...
   done | awk '{ ticks += $1 + $2; wakes += $3 } END { print ticks, wakes }'
 }
 
-measure() { # NUMBER...
+prepare() { # NUMBER...
   start with 180 "$@"
   start without 190 "$@"
   for number; do
@@ -74,19 +74,21 @@ measure() { # NUMBER...
     done
   done
   put "$((5180 + $1))/reminder"
-  sleep $settling_seconds
-  before="$(usage ${running[with]}) $(usage ${running[without]})"
+}
+
+measure() { # COUNT
+  before="$(usage ${running[with-$1]}) $(usage ${running[without-$1]})"
   sleep "$seconds"
-  echo "$before $(usage ${running[with]}) $(usage ${running[without]})" | awk -v count=$# -v time="$seconds" -v hertz="$(getconf CLK_TCK)" '
+  echo "$before $(usage ${running[with-$1]}) $(usage ${running[without-$1]})" | awk -v count="$1" -v time="$seconds" -v hertz="$(getconf CLK_TCK)" '
     function share(column) { return 100 * ($(column + 4) - $column) / hertz / time / count }
     function wakes(column) { return ($(column + 4) - $column) / time / count }
     { printf "| %d | %.1f %% | %.1f %% | %.1f %% | %d | %d |\n", count, share(1), share(3), share(1) - share(3), wakes(2), wakes(4) }'
-  kill -9 ${running[*]}
-  wait 2> /dev/null
-  running=()
 }
+
+prepare 0
+prepare 1 2 3
+sleep "$settling_seconds"
 
 echo "| Instances | Of a core, with the store | Without | Difference | Wake-ups a second, with | Without |"
 echo "|---|---|---|---|---|---|"
-measure 0
-measure 1 2 3
+sort <(measure 1) <(measure 3)

@@ -105,7 +105,7 @@ internal sealed class DiskMonitor(
         var own = DiskReport.Of(_watch.Shortage is null, WriteTime());
         SetReport(
             settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve, LastPoint = _lastPoint });
-        peers.TellAll(new DiskIs(Own));
+        peers.Announce(new DiskIs(Own));
         condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasSpace)
             && replicas.All.Any(replica => replica.LacksDiskSpace(Known.Reports));
     }

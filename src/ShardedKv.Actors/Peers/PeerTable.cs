@@ -28,6 +28,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 
     // This copy is immutable, because replicas read it from their own threads.
     private volatile ImmutableDictionary<NodeName, IActorRef> _links = ImmutableDictionary<NodeName, IActorRef>.Empty;
+    private DiskIs? _disk;
 
     /// <summary>The map of which nodes reach each other, with their round trips. Any thread may use it.</summary>
     public SharedLinkMap Network { get; } = new(self);
@@ -86,6 +87,19 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     {
         _peers.Add(node, new Peer(link, address, clock.Now.Milliseconds) { IsClient = isClient });
         _links = _links.Add(node, link);
+        if (_disk is not null)
+        {
+            link.Tell(_disk);
+        }
+    }
+
+    /// <summary>Has all links, including later ones, report this node's disk so.</summary>
+    public void Announce(DiskIs disk)
+    {
+        if (disk != _disk)
+        {
+            TellAll(_disk = disk);
+        }
     }
 
     /// <returns>The peer's link, which the caller must stop.</returns>

@@ -93,8 +93,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        var region = Self;
-        _ticks = new(Timers, _settings.TickInterval, Tick.Instance, () => region.Tell(Tick.Backup, ActorRefs.NoSender));
+        _ticks = new(Self, Timers, _settings.TickInterval, Tick.Instance, Tick.Backup);
 
         if (_partitionIndex == 0)
         {

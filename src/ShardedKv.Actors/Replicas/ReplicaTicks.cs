@@ -114,9 +114,7 @@ internal sealed class ReplicaTicks
     {
         _stretch = Stretch;
         _timers.Cancel(nameof(Tick));
-        _awake = new TickTimer(
-            _timers, _spec.Settings.TickInterval * _stretch, Tick.Instance,
-            () => _replica.Tell(Tick.Backup, ActorRefs.NoSender));
+        _awake = new TickTimer(_replica, _timers, _spec.Settings.TickInterval * _stretch, Tick.Instance, Tick.Backup);
     }
 
     internal sealed class Tick : IDeadLetterSuppression

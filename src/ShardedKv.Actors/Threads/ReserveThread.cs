@@ -8,7 +8,8 @@ namespace ShardedKv.Actors.Threads;
 /// <remarks>
 /// Ticks and actors' turns go through the pool, which is fastest. But a leader whose heartbeats wait there behind a
 /// thousand requests is voted out. So threads of the process's own look on, take the turns that have waited too long,
-/// and tick the actors whose timers are late. They run while the process has a node or a client node.
+/// and tick the actors whose timers are late. They also tick the idle actors, because a thread of the pool would spin
+/// after each tick. They run while the process has a node or a client node.
 /// </remarks>
 internal static class ReserveThread
 {
@@ -17,6 +18,9 @@ internal static class ReserveThread
     /// <summary>The time between looks once nothing has waited for <see cref="QuietMilliseconds"/>. On an idle node,
     /// the looks would otherwise be a large part of the work.</summary>
     private const int QuietLookMilliseconds = 50;
+
+    /// <summary>The same while all actors are idle. Their beats usually come sooner.</summary>
+    private const int IdleLookMilliseconds = 200;
 
     private const int QuietMilliseconds = 1_000;
 
@@ -28,15 +32,34 @@ internal static class ReserveThread
     /// <summary>Held by the thread that looks for work. The other one takes over when it has found some.</summary>
     private static readonly Lock Lookout = new();
 
+    /// <summary>The looking thread sleeps on this monitor, which also guards <see cref="_nextLook"/>.</summary>
+    private static readonly object Alarm = new();
+
     private static readonly ConcurrentQueue<PooledTurn> Turns = new();
     private static ImmutableList<BackupTicks> _ticks = [];
     private static volatile int _running;
-    private static long _foundWorkAt;
+    private static bool _hasFoundWork;
+    private static long _alertUntil;
+    private static long _nextLook;
+
+    public static bool IsRunning => _running > 0;
+
+    /// <param name="time">As <see cref="BackupTicks.Now"/> counts.</param>
+    public static void LookBy(long time)
+    {
+        lock (Alarm)
+        {
+            if (time < _nextLook)
+            {
+                Monitor.Pulse(Alarm);
+            }
+        }
+    }
 
     /// <summary>The turn has been queued for another thread.</summary>
     public static void Watch(PooledTurn turn)
     {
-        if (_running > 0)
+        if (IsRunning)
         {
             Turns.Enqueue(turn);
         }
@@ -103,23 +126,49 @@ internal static class ReserveThread
         }
     }
 
-    /// <returns>False if the process has no node any more.</returns>
+    /// <returns>Whether anything waits for the pool.</returns>
     private static bool SleepAndFindWork()
     {
+        // The actors take their beats when the other thread has become the lookout.
+        using var stretch = RequestThreads.Begin();
         lock (Lookout)
         {
             while (!Volatile.Read(ref _ticks).IsEmpty)
             {
-                var isQuiet = Environment.TickCount64 - _foundWorkAt > QuietMilliseconds;
-                Thread.Sleep(isQuiet ? QuietLookMilliseconds : LookMilliseconds);
-                if (HasWaitingTurn() || ThreadPool.PendingWorkItemCount > 0)
+                Sleep();
+                var (now, hasTicked) = (BackupTicks.Now, false);
+                var hasFoundWork = HasWaitingTurn() || ThreadPool.PendingWorkItemCount > 0;
+
+                // Even on an idle node, a look sometimes comes just before the pool takes its work.
+                _alertUntil = hasFoundWork && _hasFoundWork ? now + QuietMilliseconds : _alertUntil;
+                _hasFoundWork = hasFoundWork;
+                foreach (var actor in Volatile.Read(ref _ticks))
                 {
-                    _foundWorkAt = Environment.TickCount64;
-                    return true;
+                    hasTicked |= actor.BeatIfDue(now);
+                }
+
+                if (hasFoundWork || hasTicked)
+                {
+                    return hasFoundWork;
                 }
             }
 
             return false;
+        }
+    }
+
+    private static void Sleep()
+    {
+        lock (Alarm)
+        {
+            var now = BackupTicks.Now;
+            _nextLook = now + (_hasFoundWork || now < _alertUntil ? LookMilliseconds : IdleLookMilliseconds);
+            foreach (var actor in Volatile.Read(ref _ticks))
+            {
+                _nextLook = Math.Min(_nextLook, actor.NextLook(now, QuietLookMilliseconds));
+            }
+
+            Monitor.Wait(Alarm, (int)Math.Max(_nextLook - now, 0));
         }
     }
 
@@ -140,13 +189,13 @@ internal static class ReserveThread
 
     private static void Look(ImmutableList<BackupTicks> ticks)
     {
-        var now = Environment.TickCount64;
         if (ThreadPool.PendingWorkItemCount > 0)
         {
             using var stretch = RequestThreads.Begin();
-            ticks.ForEach(actor => actor.TickIfLate(now));
+            ticks.ForEach(static actor => actor.TickIfLate(BackupTicks.Now));
         }
 
+        var now = Environment.TickCount64;
         while (Turns.TryPeek(out var first) && (first.IsTaken || now - first.QueuedAt >= LookMilliseconds)
             && Turns.TryDequeue(out var turn))
         {

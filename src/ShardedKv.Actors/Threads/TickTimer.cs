@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 
 namespace ShardedKv.Actors.Threads;
@@ -12,31 +11,38 @@ internal sealed class TickTimer
     private readonly ITimerScheduler _timers;
     private readonly TimeSpan _interval;
     private readonly object _tick;
+    private readonly Action _sendTick;
     private readonly BackupTicks _backup;
 
-    /// <param name="backupTick">Tells the actor another message than <paramref name="tick"/>, while its timer is late.
-    /// </param>
-    public TickTimer(ITimerScheduler timers, TimeSpan interval, object tick, Action backupTick)
+    /// <param name="backupTick">The actor gets it in place of <paramref name="tick"/>, while its timer is late.</param>
+    public TickTimer(IActorRef actor, ITimerScheduler timers, TimeSpan interval, object tick, object backupTick)
     {
-        (_timers, _interval, _tick, _backup) = (timers, interval, tick, new(interval, backupTick));
+        (_timers, _interval, _tick) = (timers, interval, tick);
+        _sendTick = () => actor.Tell(tick, ActorRefs.NoSender);
+        _backup = new(interval, () => actor.Tell(backupTick, ActorRefs.NoSender));
         _timers.StartPeriodicTimer(Key, _tick, _interval);
     }
 
     public bool IsPaused { get; private set; }
 
-    /// <summary>Call for each tick of the timer.</summary>
-    /// <param name="beat">Pauses until the next multiple of this time, so that one wake-up of the process serves all
-    /// of its idle actors. Null goes on at the interval.</param>
+    /// <summary>Call for each tick that is no backup.</summary>
+    /// <param name="beat">Pauses until the next multiple of this time. Null goes on at the interval.</param>
     public void Ticked(TimeSpan? beat)
     {
-        var pause = beat is { Ticks: var ticks }
-            ? TimeSpan.FromTicks(ticks - (Stopwatch.GetElapsedTime(0).Ticks % ticks))
-            : TimeSpan.Zero;
-        IsPaused = pause > _interval;
-        _backup.TimerHasTicked(IsPaused ? pause - _interval : TimeSpan.Zero);
-        if (IsPaused)
+        var wasPaused = IsPaused;
+        IsPaused = beat is { } period && _backup.TryBeat(period, _sendTick);
+        if (!IsPaused)
         {
-            _timers.StartPeriodicTimer(Key, _tick, pause, _interval);
+            _backup.TimerHasTicked();
+        }
+
+        if (IsPaused && !wasPaused)
+        {
+            _timers.Cancel(Key);
+        }
+        else if (wasPaused && !IsPaused)
+        {
+            _timers.StartPeriodicTimer(Key, _tick, _interval);
         }
     }
 
@@ -46,7 +52,6 @@ internal sealed class TickTimer
         if (IsPaused)
         {
             Ticked(beat: null);
-            _timers.StartPeriodicTimer(Key, _tick, _interval);
         }
     }
 

@@ -33,17 +33,13 @@ internal sealed class VerdictDowning : IDowningProvider
     public Props DowningActorProps => Props.Create(() => new DowningActor(_cluster));
 
     /// <summary>Tells the store who the members are, and tells Akka.Cluster who is dead.</summary>
-    private sealed class DowningActor(Akka.Cluster.Cluster cluster) : UntypedActor, IWithTimers
+    private sealed class DowningActor(Akka.Cluster.Cluster cluster) : UntypedActor
     {
-        private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
-
         private readonly SystemMember _member = SystemMember.Get(Context.System);
         private readonly Dictionary<UniqueAddress, Member> _members = [];
         private readonly Queue<CatchUp> _catchingUp = [];
         private Action? _wake;
         private bool _isLeaving;
-
-        public ITimerScheduler Timers { get; set; } = null!;
 
         protected override void PreStart()
         {
@@ -51,7 +47,7 @@ internal sealed class VerdictDowning : IDowningProvider
             Context.ActorOf(Props.Create(() => new LateWatches(cluster)), "late-watches");
             _member.Declared += _wake = () => self.Tell(Look.Instance, ActorRefs.NoSender);
             cluster.Subscribe(self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
-            Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+            _wake();
             _member.CatchUpWithCluster = () =>
             {
                 var catchUp = new CatchUp();
@@ -98,7 +94,7 @@ internal sealed class VerdictDowning : IDowningProvider
                 from peer in _members.Values
                 where peer.Status != MemberStatus.Exiting
                 select new ClusterPeer(
-                    peer.Address, UidOf(peer.UniqueAddress), cluster.FailureDetector.IsAvailable(peer.Address)));
+                    peer.Address, UidOf(peer.UniqueAddress), () => cluster.FailureDetector.IsAvailable(peer.Address)));
             if (_member.Death is null)
             {
                 DownTheDead();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Dispatch;
 using ShardedKv.Actors.Threads;
 
@@ -20,6 +21,49 @@ public sealed class ReserveThreadTests
 
             // A third signal would throw when the stretch ends.
             Assert.True(runs.Wait(TimeSpan.FromSeconds(20)));
+        }
+        finally
+        {
+            replica.Stop();
+        }
+    }
+
+    [Fact]
+    public void An_idle_actor_gets_a_beat_for_each_period_until_its_timer_ticks_again()
+    {
+        var replica = new BackupTicks(TimeSpan.Zero, () => { });
+        var (period, beats) = (TimeSpan.FromDays(36_500), 0);
+        try
+        {
+            Assert.True(replica.TryBeat(period, () => beats++));
+            var due = replica.NextLook(BackupTicks.Now, pauseMin: 0);
+
+            Assert.False(replica.BeatIfDue(due - 1));
+            Assert.True(replica.BeatIfDue(due));
+            Assert.False(replica.BeatIfDue(due + 1));
+            Assert.True(replica.BeatIfDue(due + (10 * (long)period.TotalMilliseconds)));
+            replica.TimerHasTicked();
+            Assert.False(replica.BeatIfDue(long.MaxValue));
+            Assert.Equal(2, beats);
+        }
+        finally
+        {
+            replica.Stop();
+        }
+    }
+
+    [Fact]
+    public void Beats_need_no_thread_of_the_pool()
+    {
+        var replica = new BackupTicks(TimeSpan.Zero, () => { });
+        var threads = new BlockingCollection<bool>();
+        try
+        {
+            Assert.True(replica.TryBeat(
+                TimeSpan.FromMilliseconds(10), () => threads.Add(Thread.CurrentThread.IsThreadPoolThread)));
+
+            Assert.True(threads.TryTake(out var isOfPool, TimeSpan.FromSeconds(20)));
+            Assert.False(isOfPool);
         }
         finally
         {

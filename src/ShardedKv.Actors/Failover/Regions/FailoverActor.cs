@@ -38,7 +38,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
     private bool _isStopped;
     private MetaState? _meta;
     private MemberWork? _member;
-    private BackupTicks? _backupTicks;
+    private TickTimer? _ticks;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -63,13 +63,12 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         {
             var actor = Self;
             _member = new MemberWork(settings, SystemMember.Get(Context.System), clock, region, actor, Renew, _log);
-            _backupTicks = new BackupTicks(TickInterval, () => actor.Tell(Tick.Backup, ActorRefs.NoSender));
-            Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+            _ticks = new TickTimer(actor, Timers, TickInterval, Tick.Instance, Tick.Backup);
             Context.System.EventStream.Subscribe(actor, typeof(RegionRestarted));
         }
     }
 
-    protected override void PostStop() => _backupTicks?.Stop();
+    protected override void PostStop() => _ticks?.Stop();
 
     // A new actor would know nothing of the generations that were used, or of the cluster.
     protected override bool AroundReceive(Receive receive, object message)
@@ -122,13 +121,8 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
             case StopAccepting stop:
                 _isStopped = stop.Reason is not null;
                 break;
-            case Tick tick:
-                if (tick == Tick.Instance)
-                {
-                    _backupTicks?.TimerHasTicked();
-                }
-
-                _member?.Tick();
+            case Tick:
+                _member?.Tick(isRenewalDue: _ticks!.IsPaused);
                 _member?.CheckDistance(_keeper.Links);
                 break;
             default:
@@ -143,6 +137,15 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         if (!_isStopped && _metaReplica is not null && _keeper.BeginRead(clock.Now) is { } number)
         {
             _metaReplica.Tell(new ReadVerdicts(number));
+        }
+
+        if (message == Tick.Instance)
+        {
+            _ticks!.Ticked(_member!.IsIdle ? TimeSpan.FromMilliseconds(FailoverTimes.RenewalInterval) : null);
+        }
+        else if (_member is { IsIdle: false })
+        {
+            _ticks!.Resume();
         }
     }
 

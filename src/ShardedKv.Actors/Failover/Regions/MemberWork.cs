@@ -43,6 +43,11 @@ internal sealed class MemberWork(
     private MetaState? _meta;
     private MonotonicTime _sentAt;
 
+    /// <summary>Whether nothing needs a tick before the next renewal.</summary>
+    public bool IsIdle => _meta is not null && _wishes.Count == 0
+        && member.Standing is { Unrevoked.IsEmpty: true } standing
+        && standing.IsValid(new(clock.Now.Milliseconds + (2 * FailoverTimes.RenewalInterval)));
+
     private Configuration Shards => _meta!.LastConfiguration();
 
     public void Update(MetaState meta)
@@ -60,7 +65,8 @@ internal sealed class MemberWork(
         }
     }
 
-    public void Tick()
+    /// <param name="isRenewalDue">Whether the ticks come only once for each renewal.</param>
+    public void Tick(bool isRenewalDue)
     {
         _wishes.RemoveAll(waiting => waiting.Wish.Granted.Task.IsCompleted);
         if (_meta is null)
@@ -69,7 +75,8 @@ internal sealed class MemberWork(
         }
 
         _lease.Tick(Shards, clock.Now);
-        if (_wishes.Count > 0 || clock.Now.Milliseconds - _sentAt.Milliseconds >= FailoverTimes.RenewalInterval)
+        if (isRenewalDue || _wishes.Count > 0
+            || clock.Now.Milliseconds - _sentAt.Milliseconds >= FailoverTimes.RenewalInterval)
         {
             Renew();
         }

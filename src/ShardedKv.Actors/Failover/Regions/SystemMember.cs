@@ -8,8 +8,8 @@ using ShardedKv.Engine.Failover;
 namespace ShardedKv.Actors.Failover;
 
 /// <summary>Another member of Akka.Cluster.</summary>
-/// <param name="IsReachable">By this member's own failure detector.</param>
-internal readonly record struct ClusterPeer(Address Address, long Uid, bool IsReachable);
+/// <param name="IsReachable">Asks this member's own failure detector. Any thread may call it.</param>
+internal readonly record struct ClusterPeer(Address Address, long Uid, Func<bool> IsReachable);
 
 /// <summary>This actor system's membership lease, as Akka.Cluster's side sees it. Thread-safe.</summary>
 /// <remarks>It is an extension of its own because Akka.Cluster and the store start in either order.</remarks>
@@ -20,7 +20,7 @@ internal sealed class SystemMember : IExtension
     private readonly Dictionary<object, Action<string>> _holders = [];
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile MemberLeaseState _standing;
-    private volatile IReadOnlyList<FellowMember> _fellows = [];
+    private volatile IReadOnlyList<(MemberId Id, string Address, Func<bool> IsReachable)> _fellows = [];
     private volatile NodeClock? _clock;
     private volatile string? _death;
     private volatile string? _lastVerdict;
@@ -50,7 +50,9 @@ internal sealed class SystemMember : IExtension
     }
 
     /// <summary>A store that may not be theirs must not judge the other members.</summary>
-    public IReadOnlyList<FellowMember> Fellows => _stores.IsClear ? _fellows : [];
+    public IReadOnlyList<FellowMember> Fellows => _stores.IsClear
+        ? [.. _fellows.Select(fellow => new FellowMember(fellow.Id, fellow.Address, fellow.IsReachable()))]
+        : [];
 
     /// <summary>Its store is not that of the other members, so its lease there means nothing.</summary>
     public bool IsForeign => _stores.Refused.IsCompleted;
@@ -74,11 +76,8 @@ internal sealed class SystemMember : IExtension
     }
 
     /// <param name="peers">The other members that may have to be declared dead.</param>
-    public void PeersAre(IEnumerable<ClusterPeer> peers)
-    {
-        _fellows = [.. peers.Select(
-            peer => new FellowMember(IdOf(peer.Address, peer.Uid), $"{peer.Address}", peer.IsReachable))];
-    }
+    public void PeersAre(IEnumerable<ClusterPeer> peers) =>
+        _fellows = [.. peers.Select(peer => (IdOf(peer.Address, peer.Uid), $"{peer.Address}", peer.IsReachable))];
 
     public bool IsDead(Address address, long uid) => Volatile.Read(ref _dead).Contains(IdOf(address, uid));
 
