@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Client;
 

@@ -3,7 +3,6 @@ using Akka.Cluster.Sharding;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Stores;
-using ShardedKv.Actors.Traces;
 using ShardedKv.Cluster.Allocation;
 
 namespace ShardedKv.Cluster;
@@ -83,11 +82,7 @@ public static class KvSharding
             extractor.Mapping = stores.Calls.Add(typeName, extractor.ShardOf);
             return sharding.StartAsync(
                 typeName,
-                id =>
-                {
-                    EntityStarts.Starting(id);
-                    return entityProps(id);
-                },
+                entityProps,
                 settings,
                 extractor,
                 new NearStoreAllocation(
@@ -148,8 +143,7 @@ public static class KvSharding
         try
         {
             return ((ExtendedActorSystem)system).SystemActorOf(
-                Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize))
-                    .WithMailbox(TracingMailbox.Id),
+                Props.Create(() => new EntityDoor(name, store.Placement, start, settings.TuningParameters.BufferSize)),
                 $"sharded-kv-entities-{Uri.EscapeDataString(name)}");
         }
         catch (InvalidActorNameException taken)

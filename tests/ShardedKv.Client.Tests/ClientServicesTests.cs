@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Client.Tests;

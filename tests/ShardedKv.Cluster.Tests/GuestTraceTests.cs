@@ -1,5 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Akka.Actor;
+using Akka.Actor.Dsl;
+using Akka.Cluster.Sharding;
+using ShardedKv.Actors;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Persistence;
 
 namespace ShardedKv.Cluster.Tests;
@@ -58,7 +64,57 @@ public sealed class GuestTraceTests : IDisposable
                 .Select(root => (root.DisplayName, root.Links.Single().Context.TraceId)).Distinct());
     }
 
+    [Fact]
+    public async Task An_Ask_is_traced_whichever_way_it_takes()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvPersistence());
+        var system = node.System;
+        var plain = system.ActorOf(TillOf("plain"));
+        await plain.Ask<long>(new Sale("", "ink"));
+        var parent = system.ActorOf(Props.Create<Parent>());
+        await parent.Ask<ActorIdentity>(new Identify(null));
+        var region = await ClusterSharding.Get(system).StartAsync(
+            "tills", TillOf, ClusterShardingSettings.Create(system),
+            HashCodeMessageExtractor.Create(4, message => (message as Sale)?.Till));
+
+        var direct = await TracedAsync(() => plain.Ask<long>(new Sale("", "pen")));
+        var forwarded = await TracedAsync(() => parent.Ask<long>(new Sale("child", "pen")));
+        var sharded = await TracedAsync(() => region.Ask<long>(new Sale("entity", "pen")));
+        var store = ShardedKvExtension.Get(system).Region;
+        var put = await TracedAsync(() => store.Ask<KvReply>(new Put(Key.FromText("a"), "b"u8.ToArray())));
+        var get = await TracedAsync(() => store.Ask<KvReply>(new Get(Key.FromText("a"))));
+
+        await EndedAsync("persist default", direct);
+        foreach (var starting in (Activity[])[forwarded, sharded])
+        {
+            await EndedAsync("recover default", starting);
+            await EndedAsync("persist default", starting);
+        }
+
+        await EndedAsync("put", put);
+        await EndedAsync("get", get);
+    }
+
+    [Fact]
+    public async Task An_actor_that_watches_a_traced_Ask_learns_of_its_end()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvPersistence());
+        var ended = new TaskCompletionSource();
+        var watcher = node.System.ActorOf(actor =>
+        {
+            actor.Receive<string>((text, context) => context.Watch(context.Sender).Tell(text));
+            actor.Receive<Terminated>((_, _) => ended.SetResult());
+        });
+        await watcher.Ask<ActorIdentity>(new Identify(null));
+
+        await TracedAsync(() => watcher.Ask<string>("hello"));
+
+        await ended.Task.WaitAsync(TestMember.Patience);
+    }
+
     public void Dispose() => _listener.Dispose();
+
+    private static Props TillOf(string id) => Props.Create(() => new GuestApplication.Till(id));
 
     private static async Task<Activity> TracedAsync(Func<Task> handle)
     {
@@ -73,5 +129,10 @@ public sealed class GuestTraceTests : IDisposable
         return _ended.First(IsIt);
 
         bool IsIt(Activity span) => span.DisplayName == name && span.ParentSpanId == parent.SpanId;
+    }
+
+    private sealed class Parent : ReceiveActor
+    {
+        public Parent() => Receive<Sale>(sale => Context.ActorOf(TillOf(sale.Till)).Forward(sale));
     }
 }

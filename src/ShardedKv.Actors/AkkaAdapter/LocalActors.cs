@@ -14,6 +14,7 @@ internal static class LocalActors
     public static bool HasMessages(IActorContext context) => ((ActorCell)context).HasMessages;
 
     /// <summary>Whether this is the temporary sender of an Ask.</summary>
-    public static bool IsAsk(IActorRef sender) =>
-        sender.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(FutureActorRef<>);
+    public static bool IsAsk(IActorRef sender) => sender is TracedSender
+        || (sender.GetType() is { IsGenericType: true } type
+            && type.GetGenericTypeDefinition() == typeof(FutureActorRef<>));
 }

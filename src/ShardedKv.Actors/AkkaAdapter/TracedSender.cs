@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Dispatch.SysMsg;
 
 namespace ShardedKv.Actors.AkkaAdapter;
 
@@ -28,7 +29,9 @@ internal sealed class TracedSender : MinimalActorRef
     /// <summary>Any other sender stays as it is, because an actor may compare or watch it.</summary>
     /// <param name="trace">As W3C's traceparent.</param>
     public static IActorRef? Of(IActorRef? sender, string trace) =>
-        sender is IInternalActorRef ask && LocalActors.IsAsk(ask) ? new TracedSender(ask, trace) : sender;
+        sender is IInternalActorRef ask and not TracedSender && LocalActors.IsAsk(ask)
+            ? new TracedSender(ask, trace)
+            : sender;
 
     /// <returns>Null if this sender has no trace.</returns>
     public static string? TraceOf(IActorRef? sender) =>
@@ -37,8 +40,8 @@ internal sealed class TracedSender : MinimalActorRef
     /// <summary>The sender of the message that this thread's actor handles.</summary>
     public static IActorRef? OfCurrentMessage() => ActorCell.GetCurrentSenderOrNoSender();
 
-    /// <summary>The actor whose message this thread handles.</summary>
-    public static IActorRef? CurrentActor() => ActorCell.GetCurrentSelfOrNoSender();
+    /// <summary>An actor that watches an <c>Ask</c> learns when it is over.</summary>
+    public override void SendSystemMessage(ISystemMessage message) => _ask.SendSystemMessage(message);
 
     protected override void TellInternal(object message, IActorRef sender) => _ask.Tell(message, sender);
 

@@ -89,7 +89,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
             ? (timed.Request, timed.Door)
             : (message as KvRequest, RequestDoor.Actor);
         if (request is not Get { IsPlain: true } || sender is null || !LocalActors.IsAsk(sender) || ShouldYield()
-            || TryRead(request, door) is not { } reply)
+            || TryRead(request, door, isOnCallersThread: true) is not { } reply)
         {
             return false;
         }

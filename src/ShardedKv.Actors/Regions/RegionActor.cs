@@ -294,7 +294,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
-        var traced = client.Traced(request, client.Ask?.Parent);
+        var traced = client.Traced(request);
         if (_admission.Accept(traced, request, deadline, client.Facts(_gate.Refusal), _clock.Now) is { } refusal)
         {
             Answer(request, traced, refusal);

@@ -1,9 +1,9 @@
 using System.Diagnostics;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Typed;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
@@ -12,8 +12,9 @@ namespace ShardedKv.Actors.Regions;
 /// is named after the request's type.</summary>
 internal static class RequestSpan
 {
-    public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
-        Spans.AreWanted ? client with { Span = Begin(request, parent, client.Source) } : client;
+    public static RegionClient Traced(this in RegionClient client, KvRequest request) => Spans.AreWanted
+        ? client with { Span = Begin(request, client.Ask?.Parent ?? TracedSender.TraceOf(client.Actor), client.Source) }
+        : client;
 
     /// <summary>Records the span of a read that bypassed the router. Such a read takes microseconds, so its span is
     /// created only after it has succeeded.</summary>

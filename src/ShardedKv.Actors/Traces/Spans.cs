@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardedKv.Core.Typed;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Traces;
 

@@ -85,6 +85,7 @@ public sealed class HeldLock : IAsyncDisposable
 
     private async Task RenewAsync(bool isAtOnce)
     {
+        CallSpans.EnterBackground();
         var pause = isAtOnce ? TimeSpan.Zero : _request.For / 3;
         while (true)
         {

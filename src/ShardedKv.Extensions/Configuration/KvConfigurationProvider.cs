@@ -49,6 +49,7 @@ internal sealed class KvConfigurationProvider(KvConfigurationSource source) : Co
 
     private async Task RunAsync(CancellationToken cancellation)
     {
+        CallSpans.EnterBackground();
         var retries = new RetryLoop(Reloads);
         while (!cancellation.IsCancellationRequested)
         {

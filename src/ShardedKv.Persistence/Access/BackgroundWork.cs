@@ -1,6 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Typed;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Persistence.Access;
 

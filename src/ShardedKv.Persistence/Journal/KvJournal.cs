@@ -5,8 +5,8 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using ShardedKv.Actors.AkkaAdapter;
-using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Entities;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Typed;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Deletions;
@@ -126,7 +126,7 @@ internal sealed class KvJournal : AsyncWriteJournal
             ReplayMessages replay => new(replay.PersistentActor)
             {
                 LastWanted = replay.Max > 0 ? replay.ToSequenceNr : 0,
-                Trace = EntityStarts.Take(replay.PersistentActor),
+                Trace = TracingStashMailbox.TakeFirstTrace(replay.PersistentActor),
             },
             DeleteMessagesTo delete => new(delete.PersistentActor)
             {

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ShardedKv.Core.Typed;
+namespace ShardedKv.Core.Requests;
 
 /// <summary>Spans for the calls that an application makes, named by OpenTelemetry's conventions for database clients.
 /// The requests of a call are its children. Keys, IDs and values are left out, because they can hold personal data.
