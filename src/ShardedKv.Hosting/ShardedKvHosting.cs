@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using ShardedKv.Actors;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Scheduling;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
@@ -137,7 +138,8 @@ public static class ShardedKvHosting
     /// An actor system runs one node or one client node, so a second call throws. The call turns
     /// <c>akka.coordinated-shutdown.run-by-clr-shutdown-hook</c> off by default, so that on SIGTERM the host can stop
     /// its web server and other services before the store. It also turns Akka.Remote's <c>tcp-reuse-addr</c> off by
-    /// default, so that an instance that is started twice fails before it can disturb the running one.
+    /// default, so that an instance that is started twice fails before it can disturb the running one. And it
+    /// sets a scheduler that sleeps until a timer is due, because Akka.NET's own wakes at every tick.
     /// </para>
     /// </remarks>
     /// <exception cref="SettingsException">
@@ -161,6 +163,7 @@ public static class ShardedKvHosting
             .AddHocon(OptionsConfig.Of(options), HoconAddMode.Prepend)
             .AddHocon($"{StopTimeout} = {ShardedKvExtension.DefaultConfig().GetString(StopTimeout)}", HoconAddMode.Append)
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
+            .AddHocon(DeadlineScheduler.Setting, HoconAddMode.Append)
             .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)
@@ -204,6 +207,7 @@ public static class ShardedKvHosting
         var decided = new DecidedSettings();
         return StoreSetup.AddTo(builder, new StoreStart(bootstrap, decided).RunClient)
             .AddHocon(HostStopsFirst, HoconAddMode.Append)
+            .AddHocon(DeadlineScheduler.Setting, HoconAddMode.Append)
             .AddHocon(ClassicTransport.PortIsNotShared, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)

@@ -25,7 +25,7 @@ public sealed class FolderLayerTests
         // The extension is the one object that the services in its row call, and it also creates them.
         ["ShardedKv.Actors"] =
         [
-            ["Time"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"], ["Links", "Threads"],
+            ["Time", "Scheduling"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"], ["Links", "Threads"],
             ["Remoting"], ["Messages"], ["Traces"], ["Peers"], ["Serialization"], ["Placements"], ["Stores"],
             ["Security"], ["Journals"], ["Integrity"], ["Replicas", "HandOff", "Snapshots", "Exports", "Scrubs"],
             ["Regions"], ["Controller", "Status"], ["Nodes"], ["Formation"], ["Discovery"], ["Clients"],

@@ -10,6 +10,20 @@ public sealed class OneCallTests
 {
     private const string Replaced = "AddAkka was called after AddShardedKv";
 
+    [Theory]
+    [InlineData("", "DeadlineScheduler")]
+    [InlineData("akka.scheduler.implementation = Akka.Actor.HashedWheelTimerScheduler", "HashedWheelTimerScheduler")]
+    public async Task The_store_brings_its_scheduler_unless_the_application_has_chosen_one(string hocon, string used)
+    {
+        using var folder = new TestFolder();
+
+        await using var host = await TestHost.StartAsync(akka => akka
+            .WithShardedKv(options => options.DataDirectory = folder["data"])
+            .AddHocon($"{hocon}\nakka.loglevel = OFF", HoconAddMode.Prepend));
+
+        Assert.Equal(used, host.System.Scheduler.GetType().Name);
+    }
+
     [Fact]
     public async Task One_call_starts_a_node_before_the_applications_actors_and_makes_it_injectable()
     {

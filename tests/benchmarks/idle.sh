@@ -4,15 +4,15 @@
 #   tests/benchmarks/idle.sh [SECONDS-TO-MEASURE [SECONDS-TO-SETTLE]]
 #
 # The one with the store has the template's projection, and a queue with a reminder that is due in a day. The other one
-# has Akka.NET's journal in memory. Both have the default settings, and run at the same time, as one instance
-# and as three. It needs Linux, a Release build of the solution, and the ports 5180 to 5193, 9180 to 9193 and
-# 10180 to 10183.
+# has Akka.NET's journal in memory. A third is like that, but has the scheduler that the store brings along. All have
+# the default settings otherwise, and run at the same time, as one instance and as three. It needs Linux, a Release
+# build of the solution, and the ports 5170 to 5193, 9170 to 9193 and 10180 to 10183.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 seconds=${1:-60}
 work=$(mktemp -d)
 declare -A running=()
-trap 'kill -9 ${running[*]} 2> /dev/null; wait; rm -rf "$work"' EXIT
+trap 'exec 2> /dev/null; kill -9 ${running[*]}; wait; rm -rf "$work"' EXIT
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
 # .NET compiles a method again after 30 calls, and once more after the next 30. An idle process makes them slowly.
@@ -39,7 +39,12 @@ s/\.WithShardRegionNearStore\(.*\)CartActor.Messages/.WithShardRegion\1Akka.Clus
 s/AddShardedKvStore()/AddSingleton<ShardedKv.KvStore>(_ => throw new NotSupportedException())/
 END
 sed -i '/CartLines.WaitForAsync/d' without/Carts/CartRoutes.cs
-for kind in with without; do
+cp -r without scheduler
+sed -i -f - scheduler/Program.cs <<'END'
+/^    \.WithRemoting/i .AddHocon("akka.scheduler.implementation = " +\
+    "\\"ShardedKv.Actors.Scheduling.DeadlineScheduler, ShardedKv.Actors\\"", HoconAddMode.Append)
+END
+for kind in with without scheduler; do
   dotnet build $kind/app.csproj -c Release -o $kind/out > build.log 2>&1 || { cat build.log >&2; exit 1; }
 done
 
@@ -57,38 +62,43 @@ start() { # KIND BASE-OF-PORTS NUMBER...
 
 put() { curl -fsS -o /dev/null -X PUT --retry 60 --retry-delay 1 --retry-all-errors "http://127.0.0.1:$1" 2> /dev/null; }
 
-# Prints the clock ticks of processor time that these processes have used, and how often their threads have woken.
+# Prints the clock ticks of processor time that each process has used, and how often each of its threads has woken.
 usage() { # PID...
   for pid; do
-    echo "$(cut -d ' ' -f 14,15 "/proc/$pid/stat") 0"
-    sed -n 's/^voluntary_ctxt_switches:/0 0/p' "/proc/$pid"/task/*/status
-  done | awk '{ ticks += $1 + $2; wakes += $3 } END { print ticks, wakes }'
+    awk '{ print "ticks", $1, $14 + $15 }' "/proc/$pid/stat"
+    grep -sH ^voluntary_ctxt_switches "/proc/$pid"/task/*/status | sed 's/^/wakes /' || true
+  done
 }
 
 prepare() { # NUMBER...
   start with 180 "$@"
   start without 190 "$@"
+  start scheduler 170 "$@"
   for number; do
     for cart in $(seq 10); do
-      for base in 5180 5190; do put "$((base + number))/carts/$cart/items/item-$number"; done
+      for base in 5170 5180 5190; do put "$((base + number))/carts/$cart/items/item-$number"; done
     done
   done
   put "$((5180 + $1))/reminder"
 }
 
-measure() { # COUNT
-  before="$(usage ${running[with-$1]}) $(usage ${running[without-$1]})"
+measure() { # KIND COUNT TITLE
+  before=$(usage ${running[$1-$2]})
   sleep "$seconds"
-  echo "$before $(usage ${running[with-$1]}) $(usage ${running[without-$1]})" | awk -v count="$1" -v time="$seconds" -v hertz="$(getconf CLK_TCK)" '
-    function share(column) { return 100 * ($(column + 4) - $column) / hertz / time / count }
-    function wakes(column) { return ($(column + 4) - $column) / time / count }
-    { printf "| %d | %.1f %% | %.1f %% | %.1f %% | %d | %d |\n", count, share(1), share(3), share(1) - share(3), wakes(2), wakes(4) }'
+  usage ${running[$1-$2]} | awk -v count="$2" -v title="$3" -v time="$seconds" -v hertz="$(getconf CLK_TCK)" '
+    NR == FNR { before[$2] = $3; next }
+    { each[$1] += ($3 - before[$2]) / time / count }
+    END { printf "| %s | %d | %.1f %% | %d |\n", title, count, 100 * each["ticks"] / hertz, each["wakes"] }
+  ' <(echo "$before") -
 }
 
 prepare 0
 prepare 1 2 3
 sleep "$settling_seconds"
-
-echo "| Instances | Of a core, with the store | Without | Difference | Wake-ups a second, with | Without |"
-echo "|---|---|---|---|---|---|"
-sort <(measure 1) <(measure 3)
+echo "| Application | Instances | Share of a core, each | Wake-ups a second, each |"
+echo "|---|---|---|---|"
+for count in 1 3; do
+  measure with $count "With the store" &
+  measure without $count "Without it" &
+  measure scheduler $count "Without it, but with its scheduler" &
+done | sort

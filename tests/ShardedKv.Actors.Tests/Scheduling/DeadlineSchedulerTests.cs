@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Actor;
-using ShardedKv.Node.Scheduling;
+using ShardedKv.Actors.Scheduling;
 
-namespace ShardedKv.Node.Tests.Scheduling;
+namespace ShardedKv.Actors.Tests.Scheduling;
 
-public sealed class NodeSchedulerTests : IAsyncLifetime
+public sealed class DeadlineSchedulerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan Never = TimeSpan.FromDays(100);
@@ -13,12 +13,12 @@ public sealed class NodeSchedulerTests : IAsyncLifetime
 
     private readonly ActorSystem _system = ActorSystem.Create("scheduler", $"""
         akka.loglevel = OFF
-        akka.scheduler.implementation = "{typeof(NodeScheduler).AssemblyQualifiedName}"
+        {DeadlineScheduler.Setting}
         """);
 
     private readonly Channel<object> _heard = Channel.CreateUnbounded<object>();
 
-    private NodeScheduler Scheduler => Assert.IsType<NodeScheduler>(_system.Scheduler);
+    private DeadlineScheduler Scheduler => Assert.IsType<DeadlineScheduler>(_system.Scheduler);
 
     private IAdvancedScheduler Actions => _system.Scheduler.Advanced;
 
@@ -77,6 +77,29 @@ public sealed class NodeSchedulerTests : IAsyncLifetime
 
         cancelable.Cancel();
         Assert.InRange(since.Elapsed, 13 * Soon, Patience);
+    }
+
+    [Fact]
+    public async Task No_job_is_overslept_while_many_threads_add_some()
+    {
+        Actions.ScheduleOnce(Never, () => Note("never"));
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
+        {
+            for (var round = 0; round < 30; round++)
+            {
+                var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                for (var count = 0; count < 500; count++)
+                {
+                    Actions.ScheduleOnceCancelable(Never, () => Note("cancelled")).Cancel();
+                }
+
+                Actions.ScheduleOnce(TimeSpan.Zero, ran.SetResult);
+                await ran.Task.WaitAsync(Patience);
+            }
+        })));
+
+        Assert.Equal(0, _heard.Reader.Count);
     }
 
     [Fact]

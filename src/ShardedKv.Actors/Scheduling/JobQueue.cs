@@ -1,4 +1,4 @@
-namespace ShardedKv.Node.Scheduling;
+namespace ShardedKv.Actors.Scheduling;
 
 /// <summary>Scheduled jobs, in the order in which they are due. It is not thread-safe.</summary>
 /// <param name="tick">Times are rounded up to a multiple of this, so that one wake-up serves several jobs.</param>
@@ -16,19 +16,18 @@ internal sealed class JobQueue(TimeSpan tick)
     /// <summary>Null if the queue is empty.</summary>
     public TimeSpan? NextDue => _jobs.TryPeek(out _, out var place) ? place.Due : null;
 
-    /// <returns>Whether the job is due before all others.</returns>
-    public bool Add(ScheduledJob job, TimeSpan now, TimeSpan delay)
+    /// <summary>Any thread may call this.</summary>
+    public TimeSpan DueAfter(TimeSpan now, TimeSpan delay) =>
+        TimeSpan.FromTicks((((Math.Min(delay.Ticks, long.MaxValue / 2) + now.Ticks) / tick.Ticks) + 1) * tick.Ticks);
+
+    public void Add(ScheduledJob job, TimeSpan due)
     {
         if (_jobs.Count >= _sweepCount)
         {
             Sweep();
         }
 
-        var ticks = Math.Min(delay.Ticks, long.MaxValue / 2) + now.Ticks;
-        var due = TimeSpan.FromTicks(((ticks / tick.Ticks) + 1) * tick.Ticks);
-        var isFirst = !(NextDue <= due);
         _jobs.Enqueue(job, (due, _added++));
-        return isFirst;
     }
 
     /// <returns>The first job that is due and not cancelled, or null.</returns>

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ShardedKv.Node.Scheduling;
+namespace ShardedKv.Actors.Scheduling;
 
 /// <summary>Work that an actor system has asked its scheduler to do.</summary>
 /// <param name="Interval">The least time between two runs; null if it runs once.</param>
