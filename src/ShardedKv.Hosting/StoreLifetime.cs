@@ -13,6 +13,10 @@ namespace ShardedKv.Hosting;
 internal sealed class StoreLifetime : AkkaHostedService, IHostedLifecycleService
 {
     private readonly bool _runsSystem;
+    private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // WebApplicationFactory stops a host while its Run does so too, and each of them stops every service.
+    private int _stopsUnderWay;
 
     private StoreLifetime(IServiceProvider services, AkkaConfigurationBuilder? builder)
         : base(
@@ -50,12 +54,28 @@ internal sealed class StoreLifetime : AkkaHostedService, IHostedLifecycleService
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _stopsUnderWay);
+        return Task.CompletedTask;
+    }
 
     public override Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) =>
-        _runsSystem ? base.StopAsync(cancellationToken) : Task.CompletedTask;
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        if (Interlocked.Decrement(ref _stopsUnderWay) <= 0)
+        {
+            _servicesStopped.TrySetResult();
+        }
+
+        if (_runsSystem)
+        {
+            await _servicesStopped.Task.WaitAsync(cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await base.StopAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     private static bool IsSubclass(ServiceDescriptor service) =>
         TypeOf(service)?.IsSubclassOf(typeof(AkkaHostedService)) == true;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Cluster.Sharding;
+using Akka.Persistence.Query;
 using ShardedKv.Actors;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -49,6 +50,16 @@ public sealed class GuestTraceTests : IDisposable
         var failing = await TracedAsync(() => Assert.ThrowsAsync<FormatException>(
             () => store.TransactAsync(_ => throw new FormatException())));
         await GuestApplication.UntilSoldAsync(store, "pen");
+        var edit = await TracedAsync(async () =>
+        {
+            var entry = (await GuestApplication.Sales.GetEntryAsync(store, "till-0/1"))!;
+            await GuestApplication.Sales.TryReplaceAsync(store, entry.Key, entry.Value, entry.Revision);
+            await PersistenceQuery.Get(node.System).ReadJournalFor<KvReadJournal>(KvReadJournal.Identifier).Projections
+                .WaitForEventAsync("sales", "till-0", 1, TestMember.Patience);
+        });
+        Assert.Equal(
+            ["get sales", "replace sales", "wait sales"],
+            _ended.Where(span => span.ParentSpanId == edit.SpanId).Select(span => span.DisplayName));
 
         var persist = await EndedAsync("persist default", sale);
         Assert.Equal(("shardedkv", ActivityKind.Client), (persist.GetTagItem("db.system.name"), persist.Kind));

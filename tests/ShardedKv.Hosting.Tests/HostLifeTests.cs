@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Hosting.Tests;
@@ -29,6 +30,29 @@ public sealed class HostLifeTests : IDisposable
         var store = next.Services.GetRequiredService<KvStore>();
         Assert.Equal(("started", "stopped"), (await store.GetAsync<string>("start"), await store.GetAsync<string>("stop")));
         await next.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_host_that_is_stopped_twice_at_once_keeps_its_store_for_both()
+    {
+        using var host = Build("slow both");
+        await host.StartAsync();
+
+        await Task.WhenAll(host.StopAsync(), host.StopAsync());
+
+        Assert.True(host.Services.GetRequiredService<ActorSystem>().WhenTerminated.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_seeder_is_told_how_to_wait_for_a_cluster_that_forms()
+    {
+        var network = new LinkNetwork();
+        await using var host = await TestHost.StartNodeAsync(network, _folder, node: 1);
+        var store = new HostedStore(host.Services).WithTimeout(TimeSpan.FromMilliseconds(500));
+
+        var failure = await Assert.ThrowsAsync<KvUnavailableException>(() => store.PutAsync("seed", "apple"));
+
+        Assert.Contains("first call WaitUntilReadyAsync", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,6 +116,7 @@ public sealed class HostLifeTests : IDisposable
             _ = step switch
             {
                 "service" => builder.Services.AddHostedService<Writer>(),
+                "slow" => builder.Services.AddHostedService<SlowWriter>(),
                 "store" => builder.Services.AddShardedKvStore(),
                 "akka" => builder.Services.AddAkka("shop", akka => Quiet(akka.WithShardedKv(Configure))),
                 "own" => builder.Services.AddAkka<OwnService>("shop", (akka, _) => Quiet(akka.WithShardedKv(Configure))),
@@ -121,6 +146,29 @@ public sealed class HostLifeTests : IDisposable
 
         public Task StopAsync(CancellationToken cancellationToken) =>
             store.PutAsync("stop", "stopped", cancellation: cancellationToken);
+    }
+
+    /// <summary>Its second stop writes well after the first one has returned.</summary>
+    private sealed class SlowWriter(KvStore store) : IHostedService
+    {
+        private readonly TaskCompletionSource _second = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _stops;
+
+        public Task StartAsync(CancellationToken cancellationToken) =>
+            store.WaitUntilReadyAsync(TestHost.Patience, cancellationToken);
+
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            if (Interlocked.Increment(ref _stops) == 1)
+            {
+                await _second.Task;
+                return;
+            }
+
+            _second.SetResult();
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
+            await store.PutAsync("stop", "stopped", cancellation: cancellationToken);
+        }
     }
 
     private sealed class OwnService(

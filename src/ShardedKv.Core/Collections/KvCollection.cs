@@ -58,9 +58,13 @@ public sealed class KvCollection<T>
     /// <summary>Adds or replaces a value, which may take 1 MiB together with its index entries.</summary>
     /// <param name="id">Up to 1,024 bytes.</param>
     /// <exception cref="KvIndexException">A unique field is taken, or this program lacks a unique index.</exception>
-    public async Task PutAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
-        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendAsync(store, cancellation)
-            .ConfigureAwait(false);
+    public Task PutAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
+        TracedAsync("put", store, async () =>
+        {
+            await new CollectionPut<T>(this, In(store), IdOf(id), value).SendAsync(store, cancellation)
+                .ConfigureAwait(false);
+            return true;
+        });
 
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)"/>
     /// <remarks>If the transaction has read or found the value, it keeps the stored properties that
@@ -76,8 +80,8 @@ public sealed class KvCollection<T>
     /// <returns>False if it has one, and nothing was changed.</returns>
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)" path="/param|/exception"/>
     public async Task<bool> TryAddAsync(IKvStore store, string id, T value, CancellationToken cancellation = default) =>
-        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendIfAsync(store, expected: null, cancellation)
-            .ConfigureAwait(false);
+        await TracedAsync("add", store, () => new CollectionPut<T>(this, In(store), IdOf(id), value)
+            .SendIfAsync(store, expected: null, cancellation)).ConfigureAwait(false);
 
     /// <summary>Replaces a value only if it has not changed since you read it. Like any update, it keeps the stored
     /// properties that <typeparamref name="T"/> does not have.</summary>
@@ -86,17 +90,18 @@ public sealed class KvCollection<T>
     /// <inheritdoc cref="PutAsync(IKvStore, string, T, CancellationToken)" path="/exception"/>
     public async Task<bool> TryReplaceAsync(
         IKvStore store, string id, T value, Revision expected, CancellationToken cancellation = default) =>
-        await new CollectionPut<T>(this, In(store), IdOf(id), value).SendIfAsync(store, expected, cancellation)
-            .ConfigureAwait(false);
+        await TracedAsync("replace", store, () => new CollectionPut<T>(this, In(store), IdOf(id), value)
+            .SendIfAsync(store, expected, cancellation)).ConfigureAwait(false);
 
     /// <summary>Deletes a value only if it has not changed since you read it.</summary>
     /// <inheritdoc cref="TryReplaceAsync" path="/param|/returns"/>
     public Task<bool> TryDeleteAsync(
-        IKvStore store, string id, Revision expected, CancellationToken cancellation = default) => store.TransactAsync(
-        async transaction =>
-            await transaction.ReadAsync(In(store).Keys.Value(IdOf(id).Span)).ConfigureAwait(false) is { } stored
-            && stored.Revision == expected && await DeleteAsync(transaction, id).ConfigureAwait(false),
-        cancellation);
+        IKvStore store, string id, Revision expected, CancellationToken cancellation = default) =>
+        TracedAsync("delete", store, () => store.TransactAsync(
+            async transaction =>
+                await transaction.ReadAsync(In(store).Keys.Value(IdOf(id).Span)).ConfigureAwait(false) is { } stored
+                && stored.Revision == expected && await DeleteAsync(transaction, id).ConfigureAwait(false),
+            cancellation));
 
     /// <summary>Adds or replaces any number of values, in steps between which other writes go on. Of several values
     /// with one ID, the last one stays.</summary>
@@ -142,7 +147,8 @@ public sealed class KvCollection<T>
     /// <summary>Deletes a value with its index entries.</summary>
     /// <returns>False if there was none.</returns>
     public Task<bool> DeleteAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
-        store.TransactAsync(transaction => DeleteAsync(transaction, id), cancellation);
+        TracedAsync(
+            "delete", store, () => store.TransactAsync(transaction => DeleteAsync(transaction, id), cancellation));
 
     /// <inheritdoc cref="DeleteAsync(IKvStore, string, CancellationToken)"/>
     public Task<bool> DeleteAsync(KvTransaction transaction, string id) =>
@@ -151,7 +157,7 @@ public sealed class KvCollection<T>
     /// <summary>Reads a value.</summary>
     /// <returns>The value, or the type's default if there is none.</returns>
     public Task<T?> GetAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
-        ReaderOf(store).GetAsync(IdOf(id), cancellation);
+        TracedAsync("get", store, () => ReaderOf(store).GetAsync(IdOf(id), cancellation));
 
     /// <inheritdoc cref="GetAsync(IKvStore, string, CancellationToken)"/>
     public Task<T?> GetAsync(KvTransaction transaction, string id) => ReaderIn(transaction).GetComparedAsync(IdOf(id));
@@ -160,13 +166,14 @@ public sealed class KvCollection<T>
     /// </summary>
     /// <returns>Null if there is none.</returns>
     public Task<KvEntry<T>?> GetEntryAsync(IKvStore store, string id, CancellationToken cancellation = default) =>
-        ReaderOf(store).GetEntryAsync(IdOf(id), cancellation);
+        TracedAsync("get", store, () => ReaderOf(store).GetEntryAsync(IdOf(id), cancellation));
 
     /// <summary>Reads the values of many IDs in few requests. They are not read at one instant.</summary>
     /// <returns>The values that exist, each once, in the order in which their IDs were given.</returns>
     public Task<IReadOnlyList<KvEntry<T>>> GetManyAsync(
         IKvStore store, IEnumerable<string> ids, CancellationToken cancellation = default) =>
-        ReaderOf(store).GetManyAsync([.. ids.Select(IdOf).Distinct()], cancellation);
+        TracedAsync(
+            "get-many", store, () => ReaderOf(store).GetManyAsync([.. ids.Select(IdOf).Distinct()], cancellation));
 
     /// <summary>Lists all values in the order of their IDs, which are the entries' keys.</summary>
     public IAsyncEnumerable<KvEntry<T>> ListAsync(IKvStore store, CancellationToken cancellation = default) =>
@@ -357,6 +364,9 @@ public sealed class KvCollection<T>
         TextKeys.Strict.GetBytes(text ?? "") is var bytes && bytes.Length > 0 && bytes.Length <= bytesMax
             ? Key.Of(bytes)
             : throw new ArgumentException($"{what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
+
+    private Task<TResult> TracedAsync<TResult>(string operation, IKvStore store, Func<Task<TResult>> call) =>
+        CallSpans.Current is null ? call() : CallSpans.AroundAsync(operation, In(store).Name, call);
 
     private IndexLookup<T> LookupOf(CollectionReader<T> reader, KvQuery<T> query) => new(this, reader, Checked(query));
 

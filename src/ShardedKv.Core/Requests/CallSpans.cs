@@ -28,7 +28,7 @@ internal static class CallSpans
     public static void EnterBackground() => (Activity.Current, IsInBackground.Value) = (null, true);
 
     /// <summary>Starts a span, and makes it the current one.</summary>
-    /// <param name="target">The collection or journal.</param>
+    /// <param name="target">The collection, journal or projection.</param>
     /// <returns>Null if there is no parent, or if nobody follows it.</returns>
     public static Activity? Begin(string operation, string? target, string? parent) =>
         ActivityContext.TryParse(parent, null, out var context)
@@ -38,6 +38,25 @@ internal static class CallSpans
                 context,
                 [new("db.system.name", SystemName), new("db.operation.name", operation), .. TagOf(target)])
             : null;
+
+#pragma warning disable RS0030 // Only the typed methods call it, which are a shell.
+    /// <summary>Makes a call inside a span of its own.</summary>
+    /// <param name="index">The indexes that it uses.</param>
+    /// <inheritdoc cref="Begin" path="/param"/>
+    public static async Task<T> AroundAsync<T>(
+        string operation, string? target, Func<Task<T>> call, string? index = null)
+    {
+        using var span = Begin(operation, target, Current)?.SetTag("shardedkv.index", index);
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (span.Fails(failure))
+        {
+            throw;
+        }
+    }
+#pragma warning restore RS0030
 
     /// <summary>Starts the trace of work that an earlier trace has caused, with a link to that one.</summary>
     /// <returns>Null if the cause was not traced, or if nobody follows this work.</returns>

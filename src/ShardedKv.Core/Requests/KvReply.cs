@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
@@ -10,8 +12,24 @@ namespace ShardedKv.Core.Requests;
 /// The version of a key. Each shard numbers its changes in increasing order from 1, and a key's revision is the number
 /// of the change that last wrote it. Revisions from different shards are not comparable.
 /// </summary>
-public readonly record struct Revision(long Value) : IComparable<Revision>
+public readonly record struct Revision(long Value) : IComparable<Revision>, IParsable<Revision>
 {
+    /// <summary>Reads the text of <see cref="ToString"/>, or the bare <see cref="Value"/>. So ASP.NET Core can take a
+    /// revision from a query, a form or a header.</summary>
+    public static bool TryParse([NotNullWhen(true)] string? s, IFormatProvider? provider, out Revision result)
+    {
+        var isValid = long.TryParse(
+            s.AsSpan(s is ['v', ..] ? 1 : 0), NumberStyles.None, CultureInfo.InvariantCulture, out var value);
+        result = new(value);
+        return isValid;
+    }
+
+    /// <inheritdoc cref="TryParse"/>
+    /// <exception cref="FormatException">The text is not a revision.</exception>
+    public static Revision Parse(string s, IFormatProvider? provider = null) => TryParse(s, provider, out var revision)
+        ? revision
+        : throw new FormatException("A revision must be a number that is not negative, such as 17 or v17.");
+
     public Revision Next() => new(Value + 1);
 
     public int CompareTo(Revision other) => Value.CompareTo(other.Value);

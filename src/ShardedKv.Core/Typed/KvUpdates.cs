@@ -124,22 +124,9 @@ public static class KvUpdates
         var view = KvStore.LinearizableOf(store);
         ImmutableArray<Key> readTogether = [];
         ImmutableArray<Compare> lastCompared = [];
-        return CallSpans.Current is { } parent
-            ? TracedAsync(parent)
-            : RepeatAsync(view, "The transaction", TryAsync, cancellation);
+        return CallSpans.Current is null ? RunAsync() : CallSpans.AroundAsync("transact", target: null, RunAsync);
 
-        async Task<T> TracedAsync(string parent)
-        {
-            using var span = CallSpans.Begin("transact", target: null, parent);
-            try
-            {
-                return await RepeatAsync(view, "The transaction", TryAsync, cancellation).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (span.Fails(failure))
-            {
-                throw;
-            }
-        }
+        Task<T> RunAsync() => RepeatAsync(view, "The transaction", TryAsync, cancellation);
 
         async Task<(bool, T)> TryAsync(UpdateTurns.Call call, UpdateReads reads)
         {

@@ -49,7 +49,7 @@ internal static class ReliableRequests
 
         return reply.IsResult || (request is PutMany && reply is ManyAnswered)
             ? reply
-            : throw FailureOf(request, reply, cancellation);
+            : throw FailureOf(store, request, reply, cancellation);
     }
 
     /// <summary>A request that collects the replies of several steps may end before its deadline with an unknown
@@ -98,7 +98,8 @@ internal static class ReliableRequests
         return reply;
     }
 
-    private static KvException FailureOf(KvRequest request, KvReply reply, CancellationToken cancellation)
+    private static KvException FailureOf(
+        KvStore store, KvRequest request, KvReply reply, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         if (reply is OutcomeUnknown unknown && request.Type.Subject == Subject.Operations && !request.Parts.Any())
@@ -107,6 +108,10 @@ internal static class ReliableRequests
             reply = new Unavailable(unknown.Reason);
         }
 
-        return KvFailures.Of(KvFailures.Describe(request), reply);
+        var failure = KvFailures.Of(KvFailures.Describe(request), reply);
+        return reply is Unavailable && KvReadiness.IsStarting(store)
+            ? new KvUnavailableException(
+                $"{failure.Message}. To wait longer for a store that is starting, first call WaitUntilReadyAsync.", reply)
+            : failure;
     }
 }

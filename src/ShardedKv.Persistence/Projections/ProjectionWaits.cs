@@ -79,6 +79,7 @@ internal sealed class ProjectionWaits(
     private async Task LimitAsync(Func<CancellationToken, Task> wait)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var span = CallSpans.Begin("wait", name, CallSpans.Current);
         end.CancelAfter(timeout);
         try
         {
@@ -86,7 +87,13 @@ internal sealed class ProjectionWaits(
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"The projection '{name}' has not caught up in time. {_reason}");
+            var late = new TimeoutException($"The projection '{name}' has not caught up in time. {_reason}");
+            span.Fails(late);
+            throw late;
+        }
+        catch (Exception failure) when (span.Fails(failure))
+        {
+            throw;
         }
         finally
         {

@@ -17,15 +17,21 @@ internal sealed class TestFolder : IDisposable
         Sweep();
         Path = Directory.CreateTempSubdirectory(Prefix).FullName;
         _lock = Lock(Path);
+
+        // Nobody disposes of a host whose program has thrown.
+        AppDomain.CurrentDomain.ProcessExit += OnExit;
     }
 
     public string Path { get; }
 
     public void Dispose()
     {
+        AppDomain.CurrentDomain.ProcessExit -= OnExit;
         _lock.Dispose();
         Delete(Path);
     }
+
+    private void OnExit(object? sender, EventArgs arguments) => Dispose();
 
     private static FileStream Lock(string folder) =>
         new(System.IO.Path.Combine(folder, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);

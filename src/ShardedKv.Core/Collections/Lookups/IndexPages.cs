@@ -105,25 +105,12 @@ internal sealed class IndexPages(CollectionStore store, StoredCollection definit
         return page;
     }
 
-    private ValueTask<LookedUp?> LookUpAsync(Lookup lookup, CancellationToken cancellation)
-    {
-        return CallSpans.Current is { } parent ? TracedAsync(parent) : store.TryLookUpAsync(lookup, cancellation);
-
-        async ValueTask<LookedUp?> TracedAsync(string parent)
-        {
-            var indexes = string.Join(", ", query.Conditions.Select(condition => condition.Index.Name).Distinct());
-            using var span = CallSpans.Begin(lookup.Content == ScanContent.Count ? "count" : "lookup", store.Name, parent)
-                ?.SetTag("shardedkv.index", indexes);
-            try
-            {
-                return await store.TryLookUpAsync(lookup, cancellation).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (span.Fails(failure))
-            {
-                throw;
-            }
-        }
-    }
+    private ValueTask<LookedUp?> LookUpAsync(Lookup lookup, CancellationToken cancellation) =>
+        CallSpans.Current is null ? store.TryLookUpAsync(lookup, cancellation) : new(CallSpans.AroundAsync(
+            lookup.Content == ScanContent.Count ? "count" : "lookup",
+            store.Name,
+            () => store.TryLookUpAsync(lookup, cancellation).AsTask(),
+            string.Join(", ", query.Conditions.Select(condition => condition.Index.Name).Distinct())));
 
     private static IndexPage PageOf(IndexQuery asked, LookedUp reply)
     {

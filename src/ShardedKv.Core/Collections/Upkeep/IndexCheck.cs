@@ -132,7 +132,10 @@ internal sealed class IndexCheck<T>(KvCollection<T> collection, CollectionStore 
         (store.Keys.Name, index.Number, collection.Find(index)!.Build);
 
     private IndexVerdict VerdictOn(StoredIndex index) =>
-        new(new(() => SampleAsync(index))) { Disputed = index.Disputed };
+        new(new(() => CallSpans.AroundAsync("check-index", store.Name, () => SampleAsync(index), index.Name)))
+        {
+            Disputed = index.Disputed,
+        };
 
     private string MessageOf(StoredIndex index, Key id) =>
         $"The index '{index.Name}' of '{collection.Name}' computes another field for '{TextKeys.Excerpt(id)}' than it "
