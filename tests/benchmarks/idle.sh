@@ -15,8 +15,8 @@ declare -A running=()
 trap 'exec 2> /dev/null; kill -9 ${running[*]}; wait; rm -rf "$work"' EXIT
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
-# .NET compiles a method again after 30 calls, and once more after the next 30. An idle process makes them slowly.
-settling_seconds=${2:-300}
+# .NET compiles a method again after 30 calls, and once more after the next 30. Some idle work comes every 10 s.
+settling_seconds=${2:-660}
 
 source "$root/tests/packages/feed.sh"
 dotnet pack -c Release --no-build -v q -o "$work/feed" "$root/src/Packages.slnf"
