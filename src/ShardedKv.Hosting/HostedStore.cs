@@ -16,7 +16,13 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
         + "WithShardedKvClient in AddAkka. Code that configures the actor system cannot use the store, and "
         + "configuration that is read from an embedded store needs optional: true";
 
+    /// <summary>Code that runs before the host waits so long for a new cluster, besides its request's deadline.
+    /// </summary>
+    private static readonly TimeSpan FormingTimeMax = TimeSpan.FromMinutes(1);
+
+    private readonly HostStart _host = services.GetRequiredService<HostStart>();
     private IKvStore? _store;
+    private volatile bool _hasWaited;
 
     /// <summary>The store's own is known once it has started.</summary>
     public TimeSpan Deadline => IStoreInternals.Of(_store).Deadline;
@@ -51,7 +57,7 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
             : new Unready(NotStarted);
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-        _store is { } store
+        (_hasWaited || _host.HasBegun) && _store is { } store
             ? BlockingCall.AskAsync(store, request, deadline, cancellation)
             : AskFirstAsync(request, deadline, cancellation);
 
@@ -65,6 +71,20 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
         }
 
         var left = deadline - Stopwatch.GetElapsedTime(began);
+        if (!_host.HasBegun && !_hasWaited)
+        {
+            try
+            {
+                await StoreOf(system).WaitUntilReadyAsync(FormingTimeMax, cancellation).ConfigureAwait(false);
+            }
+            catch (KvUnavailableException)
+            {
+                // The request's own failure says what the store waits for.
+            }
+
+            (_hasWaited, left) = (true, deadline);
+        }
+
         left = left <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : left;
         return await BlockingCall.AskAsync(StoreOf(system), request, left, cancellation).ConfigureAwait(false);
     }

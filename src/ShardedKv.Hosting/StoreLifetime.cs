@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +27,8 @@ internal sealed class StoreLifetime : AkkaHostedService, IHostedLifecycleService
     /// <summary>Takes the place of Akka.Hosting's service, or keeps a later <c>AddAkka</c> from adding it.</summary>
     public static void AddTo(IServiceCollection services)
     {
+        services.TryAddSingleton<HostStart>();
+
         // AddAkka adds no service if there is one whose factory has this type.
         var ours = ServiceDescriptor.Singleton<IHostedService, AkkaHostedService>(provider => new StoreLifetime(
             provider, services.Any(IsSubclass) ? null : provider.GetService<AkkaConfigurationBuilder>()));
@@ -41,6 +44,7 @@ internal sealed class StoreLifetime : AkkaHostedService, IHostedLifecycleService
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
+        ServiceProvider.GetRequiredService<HostStart>().Begin();
         if (_runsSystem)
         {
             StoreSetup.Start(ServiceProvider.GetRequiredService<ActorSystem>());

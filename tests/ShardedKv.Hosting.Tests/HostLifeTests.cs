@@ -44,15 +44,35 @@ public sealed class HostLifeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_seeder_is_told_how_to_wait_for_a_cluster_that_forms()
+    public async Task A_running_host_is_told_how_to_wait_for_a_cluster_that_forms()
     {
         var network = new LinkNetwork();
         await using var host = await TestHost.StartNodeAsync(network, _folder, node: 1);
-        var store = new HostedStore(host.Services).WithTimeout(TimeSpan.FromMilliseconds(500));
+        var store = host.Services.GetRequiredService<KvStore>().WithTimeout(TimeSpan.FromMilliseconds(500));
 
         var failure = await Assert.ThrowsAsync<KvUnavailableException>(() => store.PutAsync("seed", "apple"));
 
         Assert.Contains("first call WaitUntilReadyAsync", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Instances_seed_the_same_value_although_their_cluster_takes_longer_to_form_than_the_timeout()
+    {
+        var (network, timeout, added) = (new LinkNetwork(), TimeSpan.FromSeconds(5), 0);
+        var agents = new KvCollection<string>("agents");
+
+        var hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(async node =>
+        {
+            await Task.Delay(node == 3 ? timeout * 1.5 : TimeSpan.Zero);
+            return await TestHost.StartNodeAsync(network, _folder, node, SeedAsync);
+        }));
+
+        await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
+        Assert.Equal(1, added);
+
+        async Task SeedAsync(IServiceProvider services) => Interlocked.Add(
+            ref added,
+            await agents.TryAddAsync(services.GetRequiredService<KvStore>().WithTimeout(timeout), "ann", "Ann") ? 1 : 0);
     }
 
     [Fact]

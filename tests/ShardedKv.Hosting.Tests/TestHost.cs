@@ -23,8 +23,10 @@ internal sealed class TestHost : IAsyncDisposable
 
     public IServiceProvider Services => _host.Services;
 
+    /// <param name="seed">Runs between building the host and starting it.</param>
     public static async Task<TestHost> StartAsync(
-        Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection>? services = null, string? contentRoot = null)
+        Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection>? services = null, string? contentRoot = null,
+        Func<IServiceProvider, Task>? seed = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(
             new HostApplicationBuilderSettings { ApplicationName = "shop", ContentRootPath = contentRoot });
@@ -39,6 +41,7 @@ internal sealed class TestHost : IAsyncDisposable
         var host = new TestHost(builder.Build());
         try
         {
+            await (seed?.Invoke(host.Services) ?? Task.CompletedTask);
             await host._host.StartAsync();
             return host;
         }
@@ -50,7 +53,8 @@ internal sealed class TestHost : IAsyncDisposable
     }
 
     /// <summary>One of several nodes in this process: n1, n2 and so on, of which the first three begin the cluster.</summary>
-    public static Task<TestHost> StartNodeAsync(LinkNetwork network, TestFolder folder, int node) => StartAsync(
+    public static Task<TestHost> StartNodeAsync(
+        LinkNetwork network, TestFolder folder, int node, Func<IServiceProvider, Task>? seed = null) => StartAsync(
         akka => akka
             .AddSetup(network.NodeSetup($"n{node}:1"))
             .WithShardedKv(options =>
@@ -62,7 +66,8 @@ internal sealed class TestHost : IAsyncDisposable
                 options.Settings["journal.segmented-log.segment-bytes"] = "8MiB";
                 options.Settings["journal.segmented-log.write-bytes-max"] = "4MiB";
             }),
-        services => services.AddShardedKvStore());
+        services => services.AddShardedKvStore(),
+        seed: seed);
 
     /// <summary>Asks the region as an actor would that has it injected.</summary>
     public async Task<KvReply> AskAsync(KvRequest request) =>

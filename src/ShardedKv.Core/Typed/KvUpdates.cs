@@ -172,6 +172,7 @@ public static class KvUpdates
     {
         var inTurn = new RetryLoop(InTurn, store.Timeout);
         var backingOff = new RetryLoop(RetryPolicy.Default, store.Timeout);
+        var wasStarting = KvReadiness.IsStarting(store);
         using var call = UpdateTurns.Shared.Begin(store.Options.Prefix, store.Timeout);
         using var reads = new UpdateReads(store, call);
         for (var attempts = 1; ; attempts++)
@@ -180,6 +181,12 @@ public static class KvUpdates
             if (await attempt(call, reads).ConfigureAwait(true) is (true, var result))
             {
                 return result;
+            }
+
+            // All instances may seed the same value, as soon as their long wait for the cluster is over.
+            if (wasStarting && attempts == 1)
+            {
+                backingOff = new RetryLoop(RetryPolicy.Default, store.Timeout);
             }
 
             var pause = (call.TakesTurns ? inTurn : backingOff).NextPause() ?? throw new KvConflictException(
