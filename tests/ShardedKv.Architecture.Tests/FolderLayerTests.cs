@@ -25,8 +25,9 @@ public sealed class FolderLayerTests
         // The extension is the one object that the services in its row call, and it also creates them.
         ["ShardedKv.Actors"] =
         [
-            ["Time", "Scheduling"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"], ["Links", "Threads"],
-            ["Remoting"], ["Messages"], ["Traces"], ["Peers"], ["Serialization"], ["Placements"], ["Stores"],
+            ["Time", "Scheduling"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"],
+            ["Links", "Threads"], ["Remoting"], ["Messages"], ["Traces"], ["Peers"], ["Serialization"], ["Placements"],
+            ["Stores"],
             ["Security"], ["Journals"], ["Integrity"], ["Replicas", "HandOff", "Snapshots", "Exports", "Scrubs"],
             ["Regions"], ["Controller", "Status"], ["Nodes"], ["Formation"], ["Discovery"], ["Clients"],
             ["", "Backups", "Administration"], ["Typed"],

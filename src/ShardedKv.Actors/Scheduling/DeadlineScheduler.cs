@@ -10,7 +10,7 @@ namespace ShardedKv.Actors.Scheduling;
 /// <summary>A scheduler whose thread sleeps until the next job is due.</summary>
 /// <remarks>
 /// Akka.NET's own scheduler wakes the timer thread and the thread pool at every tick, whether or not a job is due. On
-/// an idle node, that costs more than all of the store's work. This one keeps its rules: a job runs at the first tick
+/// an idle node, that costs about as much as the store's work. This one keeps its rules: a job runs at the first tick
 /// after its time, a repeated job does not catch up after a pause, and callers do not wait for each other.
 /// </remarks>
 internal class DeadlineScheduler : SchedulerBase, IDisposable
@@ -144,13 +144,7 @@ internal class DeadlineScheduler : SchedulerBase, IDisposable
         while (true)
         {
             var isStopped = _isStopped;
-
-            // The limit keeps a flood of new jobs from holding up those that are due.
-            for (var left = isStopped ? int.MaxValue : NewJobsMax; left > 0 && _new.TryDequeue(out var next); left--)
-            {
-                _jobs.Add(next.Job, next.Due);
-            }
-
+            TakeNewJobs(isStopped ? int.MaxValue : NewJobsMax);
             var now = HighResMonotonicClock;
             if (_jobs.Take(isStopped ? TimeSpan.MaxValue : now) is var job && (job is not null || isStopped))
             {
@@ -158,6 +152,24 @@ internal class DeadlineScheduler : SchedulerBase, IDisposable
             }
 
             Sleep(_jobs.NextDue - now is { } time && time < SleepMax ? time : SleepMax, now);
+        }
+    }
+
+    /// <param name="countMax">Keeps a flood of new jobs from holding up those that are due.</param>
+    private void TakeNewJobs(int countMax)
+    {
+        try
+        {
+            for (; countMax > 0 && _new.TryPeek(out var next); countMax--)
+            {
+                _jobs.Add(next.Job, next.Due);
+                _new.TryDequeue(out _);
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // The job stays for the next round. An exception on this thread would end the process.
+            Thread.Sleep(TickMin);
         }
     }
 

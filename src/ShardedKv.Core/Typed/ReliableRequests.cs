@@ -111,7 +111,8 @@ internal static class ReliableRequests
         var failure = KvFailures.Of(KvFailures.Describe(request), reply);
         return reply is Unavailable && KvReadiness.IsStarting(store)
             ? new KvUnavailableException(
-                $"{failure.Message}. To wait longer for a store that is starting, first call WaitUntilReadyAsync.", reply)
+                $"{failure.Message}. To wait longer for a store that is starting, first call WaitUntilReadyAsync.",
+                reply)
             : failure;
     }
 }
