@@ -81,6 +81,10 @@ internal sealed class CollectionKeys(Key name)
     /// <summary>The notes of this collection.</summary>
     public KeyRange OwnNotes => KeyRange.Prefix(Key.Of((byte[])[.. Notes, .. name.Span, NameEnd]));
 
+    /// <summary>What the rows begin with in which a repair asks the application for a value's fields.</summary>
+    public Key FieldRequests =>
+        Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Watchable, .. ".q{fields}"u8, .. name.Span, NameEnd]);
+
     /// <param name="index">Empty for a kind of which the collection has one note.</param>
     public Key Note(char kind, string index = "") =>
         Key.Of((byte[])[.. Notes, .. name.Span, NameEnd, .. Encoding.UTF8.GetBytes(index), (byte)kind]);

@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using ShardedKv.Core.Collections;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
@@ -39,8 +40,14 @@ public sealed class DataRightsTests(SecuredNodes nodes)
 
         var everything = new Scan(CollectionKeys.ContentsUnder("users"));
         Assert.Equal(RejectReason.Forbidden, Assert.IsType<Rejected>(await program.Store.AskAsync(everything)).Reason);
+
+        // The program computes the unique field, and needs no other grant for that.
+        using var stop = new CancellationTokenSource();
+        var answering = new FieldRequests(users.In(program)).AnswerAsync(users, stop.Token);
         var changed = await nodes.SendAsync(
             writer, "POST /v1/values/put?collection=users&id=a&confirm=true", "\"eve\""u8.ToArray());
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
         Assert.Equal(200, changed.Status);
         var audited = (await nodes.AuditAsync(0, "/v1/values/put"))
             .Last(line => line.Contains("users-writer", StringComparison.Ordinal));

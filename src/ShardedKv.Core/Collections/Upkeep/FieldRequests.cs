@@ -24,8 +24,7 @@ internal sealed class FieldRequests(CollectionStore store)
 
     private static readonly RetryPolicy Polls = new() { PauseMax = TimeSpan.FromMilliseconds(100) };
 
-    private readonly Key _start = Key.Of((byte[])
-        [.. ReservedKeys.Prefix, PersistenceKeys.Watchable, .. ".q{fields}"u8, .. store.Keys.Name.Span, CollectionKeys.NameEnd]);
+    private readonly Key _start = store.Keys.FieldRequests;
 
     /// <returns>For each value, its fields in those of the definition's indexes that the program has. The list ends
     /// early if no program answers.</returns>

@@ -86,6 +86,7 @@ internal sealed record DataPart
         keys.AllContents.From!.Value.Span.ToArray(),
         keys.Definition(0).Span[..^1].ToArray(),
         keys.Note(' ').Span[..^1].ToArray(),
+        keys.FieldRequests.Span.ToArray(),
         VersionFence.AllOf(keys.Name).From!.Value.Span.ToArray(),
     ];
 }
