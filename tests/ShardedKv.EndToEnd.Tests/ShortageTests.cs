@@ -31,6 +31,13 @@ public sealed class ShortageTests : IDisposable
         var written = new List<string>();
         Assert.Equal(HttpStatusCode.OK, await LiveAsync(nodes[0]));
 
+        // A new log's first segment is small. The next one has room for some writes during the shortage.
+        foreach (var node in nodes.All.Take(2))
+        {
+            await Eventually.HoldsAsync(
+                "a write is taken", async () => await PutAsync(node, "early") == HttpStatusCode.NoContent, Output);
+        }
+
         using (OpenFilesLimit.Exhaust(nodes[0]))
         using (OpenFilesLimit.Exhaust(nodes[1]))
         {
