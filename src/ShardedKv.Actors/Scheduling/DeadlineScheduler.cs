@@ -168,7 +168,8 @@ internal class DeadlineScheduler : SchedulerBase, IDisposable
         }
         catch (OutOfMemoryException)
         {
-            // The job stays for the next round. An exception on this thread would end the process.
+            // The job stays for the next round. An exception on this thread would end the process, and without a pause
+            // the thread would spin until memory is free.
             Thread.Sleep(TickMin);
         }
     }

@@ -81,7 +81,7 @@ internal sealed class CollectionKeys(Key name)
     /// <summary>The notes of this collection.</summary>
     public KeyRange OwnNotes => KeyRange.Prefix(Key.Of((byte[])[.. Notes, .. name.Span, NameEnd]));
 
-    /// <summary>What the rows begin with in which a repair asks the application for a value's fields.</summary>
+    /// <summary>The prefix of the rows in which a repair asks the application for a value's fields.</summary>
     public Key FieldRequests =>
         Key.Of((byte[])[.. ReservedKeys.Prefix, PersistenceKeys.Watchable, .. ".q{fields}"u8, .. name.Span, NameEnd]);
 
