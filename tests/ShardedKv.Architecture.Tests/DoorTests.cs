@@ -9,8 +9,10 @@ public sealed class DoorTests
     [Fact]
     public void Http_names_the_contract_and_what_one_node_tells_of_itself()
     {
-        var beyond = NamedType.Of("ShardedKv.Node")
-            .Where(named => named.Folder is "Framing" or "Http" or "OpenApi" or "Endpoints" or "Server")
+        var beyond = NamedType.Of(
+                "ShardedKv.Node",
+                NamedType.ModelsOf("ShardedKv.Node"),
+                (folder, _) => folder is "Framing" or "Http" or "OpenApi" or "Endpoints" or "Server")
             .Where(named => named.Type.ContainingAssembly.Name is var home
                 && home.StartsWith("ShardedKv.", StringComparison.Ordinal)
                 && home is not ("ShardedKv.Core" or "ShardedKv.Http" or "ShardedKv.Node"))

@@ -53,7 +53,7 @@ public sealed class FolderLayerTests
     {
         var layers = Layers[project];
 
-        var upward = FolderUse.Of(project).Where(use => LayerOf(use.To) > LayerOf(use.From));
+        var upward = FolderUse.Of(project, (from, to) => LayerOf(to) > LayerOf(from));
 
         Assert.Empty(upward);
 
@@ -61,4 +61,8 @@ public sealed class FolderLayerTests
             ? layer
             : throw new InvalidOperationException($"the folder {folder} of {project} is not in the table of layers");
     }
+
+    [Fact]
+    public void A_use_of_another_folder_is_found() => Assert.Contains(
+        FolderUse.Of("ShardedKv.Core", (from, to) => from == "Requests" && to == "Keys"), use => use.Type == "Key");
 }

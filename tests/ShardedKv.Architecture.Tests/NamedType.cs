@@ -15,14 +15,19 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
         "Entities", "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
     ];
 
-    public static IEnumerable<NamedType> Of(string project) =>
-        from model in ModelsOf(project)
+    /// <param name="isWanted">Gets a folder and a name that occurs in it. Only the names that it accepts are analyzed,
+    /// because analyzing all of them is slow.</param>
+    public static IEnumerable<NamedType> Of(
+        string project, IEnumerable<SemanticModel> models, Func<string, string, bool> isWanted) =>
+        from model in models
         let file = model.SyntaxTree.FilePath
+        let folder = FolderOf(RootOf(project), file)
         from type in model.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+            .Where(name => isWanted(folder, name.Identifier.Text))
             .Select(name => model.GetSymbolInfo(name).Symbol)
             .OfType<INamedTypeSymbol>()
             .Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
-        select new NamedType(FolderOf(RootOf(project), file), Path.GetFileName(file), type);
+        select new NamedType(folder, Path.GetFileName(file), type);
 
     /// <summary>One for each hand-written source file of the project.</summary>
     public static IEnumerable<SemanticModel> ModelsOf(string project)
